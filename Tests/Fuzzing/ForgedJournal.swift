@@ -13,7 +13,7 @@ import Primitives
 /// | 0x41 | the same with a seal, which tells of `group` entries |
 /// | 0x80 + kind | a record of the segment's contents |
 struct ForgedJournal {
-    let files = MemoryFiles()
+    let files = MemorySegmentFiles()
     private var (number, firstTurn, turn) = (UInt64(1), UInt64(1), UInt64(0))
     private var (blocks, contents, records) = ([UInt8](), [UInt8](), [UInt8]())
     private var (sum, count) = (UInt64(0), UInt32(0))

@@ -16,7 +16,7 @@ extension Harness {
     static let commands: [Harness] = [
         // `tar` only prints the members of a snapshot; their names and sizes are from here.
         Harness("snapshot", "CLI/SnapshotCommands") { input in
-            let manifest = try Manifest(input, of: "some")
+            let manifest = try SnapshotManifest(input, of: "some")
             try? manifest.checkFormat(of: "some")
             hold("no file is made outside the cluster") {
                 manifest.bytes >= 0
@@ -49,17 +49,17 @@ extension Harness {
         Harness("dump", "CLI/DataCommands") { input in
             let (name, content) = word(of: input)
             try Self.withFile(content) { path in
-                let file = try Input(path)
+                let file = try ImportInput(path)
                 let source = try (FileFormat(rawValue: name) ?? FileFormat(of: file)).source(file)
-                let mapping = try Proposal(source).mapping(table: "Things")
-                _ = try? Mapping(yaml: bytes(mapping.yaml), path: "some.yaml", for: source)
+                let mapping = try MappingProposer(source).mapping(table: "Things")
+                _ = try? ImportMapping(yaml: bytes(mapping.yaml), path: "some.yaml", for: source)
                 try Self.convert(source, by: mapping)
             }
         },
         Harness("mapping", "CLI/DataCommands") { input in
             try Self.withFile(bytes(Self.shop)) { path in
-                let source = try FileFormat.postgres.source(Input(path))
-                try Self.convert(source, by: Mapping(yaml: input, path: "some.yaml", for: source))
+                let source = try FileFormat.postgres.source(ImportInput(path))
+                try Self.convert(source, by: ImportMapping(yaml: input, path: "some.yaml", for: source))
             }
         },
         Harness("table-file", "CLI/TableTemplates") { input in
@@ -90,8 +90,8 @@ extension Harness {
                 }
                 let fault = try Fault(request.spec, FaultTargets(topology))
                 _ = try FaultSchedule(request.timing, of: fault, in: topology).span
-                fault.enter(id, into: &plan)
-                fault.enterOnce(id, into: &plan)
+                fault.addEffects(id, into: &plan)
+                fault.addProcessAndEndpointEffects(id, into: &plan)
             }
             for node in topology.nodes.indices {
                 _ = (plan.clock(of: node), plan.links.inbound(to: node))
@@ -118,10 +118,10 @@ extension Harness {
         INSERT INTO orders VALUES (7, 1, '{"a": [1.5]}'), (8, NULL, 'no');
         """
 
-    private static func convert(_ source: any Source, by mapping: Mapping) throws {
-        let converter = Converter(mapping, for: source)
+    private static func convert(_ source: any ImportSource, by mapping: ImportMapping) throws {
+        let converter = RowConverter(mapping, for: source)
         try source.read { row in
-            if converter.takes(row.relation), let made = try? converter.item(of: row, number: 1) {
+            if converter.hasRule(for: row.relation), let made = try? converter.item(of: row, number: 1) {
                 self.holdIsSound(made.item)
             }
             return true

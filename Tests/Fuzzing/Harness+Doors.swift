@@ -11,24 +11,24 @@ extension Harness {
     static let doors: [Harness] = [
         Harness("signature", "AWS/SigV4") { input in
             var (parser, headers) = (RequestParser(), HeaderLines())
-            var verifier = Verifier()
+            var verifier = SignatureVerifier()
             parser.append(input)
             let (request, bytes, now) = (try need(parser.next()), parser.bytes, Things.now)
             headers.read(request, bytes)
-            let claim = try Claim(request, bytes, headers)
-            let terms = SignatureTerms(
+            let claim = try SignatureClaim(request, bytes, headers)
+            let terms = SignatureRequirements(
                 region: "us-east-1",
                 service: "dynamodb",
-                clockDifference: .seconds(900)
+                maxClockSkew: .seconds(900)
             )
             try claim.check(terms, now: now)
             let token = string(input).contains("Security-Token") ? "to/ken+=" : nil
-            let secret = Secret("wJalrXUtnFEMI/K7MDENG+bPxRfiCYEXAMPLEKEY", token: token)
+            let secret = SigningSecret("wJalrXUtnFEMI/K7MDENG+bPxRfiCYEXAMPLEKEY", token: token)
             try verifier.verify(claim, by: secret, of: request, bytes, headers, now: now)
             var body = string(bytes[request.body])
             if let chunks = ChunkedBody(request, bytes) {
                 var again = RequestParser()
-                again.append(chunks.joined(request, bytes))
+                again.append(chunks.dechunkedRequest(request, bytes))
                 let joined = try need(again.next())
                 body = string(again.bytes[joined.body])
             }
@@ -52,39 +52,39 @@ extension Harness {
             let table = try? Policy(document, name: "table", kind: .resource)
             _ = try need(own ?? table)
             let ann = Principal.user("ann", account: "111122223333")
-            let question = Question(
+            let query = PolicyQuery(
                 action: "dynamodb:GetItem",
                 resource: "arn:aws:dynamodb:us-east-1:111122223333:table/Things",
                 resourceAccount: "111122223333"
             )
             let may = Permissions(identity: own.map { [$0] } ?? [], boundary: own)
-            let decision = Evaluation.decide(
-                question,
+            let decision = PolicyEvaluator.decide(
+                query,
                 for: ann,
                 may,
                 resourcePolicy: table,
                 context: context
             )
             hold("who is refused is told") {
-                decision.isAllowed == (decision.refusal(of: ann, question) == nil)
+                decision.isAllowed == (decision.rejectionMessage(of: ann, query) == nil)
             }
-            _ = Evaluation.explain(question, for: ann, may, resourcePolicy: table, context: context)
+            _ = PolicyEvaluator.explain(query, for: ann, may, resourcePolicy: table, context: context)
                 .map(\.reason)
         },
         Harness("keys", "AWS/Authorization AWS/IAMPolicy") { input in
             let keyring = try Keyring(JSONValue(parsing: input))
             let hearing = try Things.hearing("Scan", bytes(#"{"TableName":"Things"}"#))
             for identity in keyring.keys.map(\.identity) + keyring.roles {
-                _ = hearing.refusal(of: identity)
+                _ = hearing.rejection(of: identity)
                 holdIsJSON(hearing.explanation(for: identity).serialized())
             }
         },
         // A line is a record of a trail, or else a request, and its own error, that becomes one.
         Harness("audit", "AWS/Audit") { input in
-            var least = LeastPolicy()
+            var least = LeastPrivilegePolicy()
             for line in input.split(separator: 0x0A) {
                 let record = try TrailRecord(line) ?? Self.recorded(line)
-                _ = (record.isOf("ann"), record.isOfAtoll, record.tables, record.error)
+                _ = (record.matchesCaller("ann"), record.isInternal, record.tables, record.error)
                 least.add(record)
             }
             holdIsJSON(least.document.serialized())
@@ -94,13 +94,13 @@ extension Harness {
     private static func recorded(_ body: ArraySlice<UInt8>) throws -> TrailRecord {
         let json = try JSONValue(parsing: Array(body))
         var event = AuditEvent(service: "dynamodb", name: "Some", region: "r", time: Things.now)
-        event.isOnData = body.count % 2 == 0
+        event.isDataEvent = body.count % 2 == 0
         event.parameters =
-            event.isOnData ? Parameters.ofData(json) { _ in ["pk"] } : Parameters.ofControl(json)
-        event.needs = [("dynamodb:Some", "arn:table/" + (json["TableName"]?.string ?? ""))]
+            event.isDataEvent ? AuditParameters.forDataEvent(json) { _ in ["pk"] } : AuditParameters.forManagementEvent(json)
+        event.requiredPermissions = [("dynamodb:Some", "arn:table/" + (json["TableName"]?.string ?? ""))]
         let status = body.count % 3 == 0 ? 400 : 200
-        let answer = status == 200 ? bytes("{}")[...] : body
-        let line = event.record(id: "1", status: status, body: answer, requestID: "2").serialized()
+        let response = status == 200 ? bytes("{}")[...] : body
+        let line = event.record(id: "1", status: status, body: response, requestID: "2").serialized()
         let record = TrailRecord(line[...])
         hold("no request hides from the trail's reader") { record != nil && !line.contains(0x0A) }
         return try need(record)

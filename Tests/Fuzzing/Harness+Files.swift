@@ -54,7 +54,7 @@ extension Harness {
         },
         // Damage to segments that a journal has written.
         Harness("journal", "Base/Primitives") { input in
-            let files = MemoryFiles()
+            let files = MemorySegmentFiles()
             for (number, segment) in zip(UInt64(1)..., Self.damaged(by: input))
             where !segment.isEmpty {
                 files.create(number, bytes: segment.count)
@@ -108,14 +108,14 @@ extension Harness {
         writer.u32(CRC32.checksum(writer.bytes))
         writer.raw(body)
         writer.u32(CRC32.checksum(body))
-        try need(ArchiveBlock(writer.bytes)).changes(after: 0) { _ = $0.item }
+        try need(ArchiveBlock(writer.bytes)).forEachChange(after: 0) { _ = $0.item }
     }
 
     /// Reads every log, and goes on writing until entries are moved.
     private static func use(_ storage: NodeStorage) throws {
         let journal = storage.journal
         for group in journal.groups {
-            let facts = try need(journal.facts(of: group))
+            let facts = try need(journal.metadata(of: group))
             let (first, last) = (facts.base.index.value + 1, facts.last.index.value)
             let read = try journal.entries(
                 group,

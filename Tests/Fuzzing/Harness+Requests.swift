@@ -61,7 +61,7 @@ extension Harness {
             do throws(StatementError) {
                 statement = try Statement(parsing: text, parameters: given)
             } catch {
-                _ = error.place.map { TextPlace($0, in: text) }
+                _ = error.span.map { StatementSourceLocation($0, in: text) }
                 throw error
             }
             switch statement {
@@ -93,8 +93,8 @@ extension Harness {
     /// `Operation {body}`, as a node reads it and as the gateway's door judges it.
     private static func request(_ input: [UInt8]) throws {
         let (name, body) = word(of: input)
-        let target = Registry.all.first { $0.name == name }?.target ?? "DynamoDB_20120810." + name
-        let operation = try need(Registry.operation(target: bytes(target)[...]))
+        let target = OperationRegistry.all.first { $0.name == name }?.target ?? "DynamoDB_20120810." + name
+        let operation = try need(OperationRegistry.operation(target: bytes(target)[...]))
         do throws(ServiceError) {
             let endpoint = ServiceEndpoint(region: "us-east-1")
             _ = try OperationDecoder.decode(operation, body: body.indices, in: body, at: endpoint)
@@ -104,8 +104,8 @@ extension Harness {
         }
         // The supervisor's own operations never come to the door.
         guard let hearing = try? Things.hearing(name, body) else { return }
-        hold("no request needs nothing") { !hearing.asked.isEmpty }
-        _ = hearing.refusal(of: try need(Things.ann))
+        hold("no request needs nothing") { !hearing.requestedPermissions.isEmpty }
+        _ = hearing.rejection(of: try need(Things.ann))
     }
 
     /// Other nodes check the items that they are sent, and could never take one that fails.

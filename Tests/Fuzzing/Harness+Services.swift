@@ -21,7 +21,7 @@ extension Harness {
         Harness("query-form", "AWS/AWSProtocols AWS/CloudWatchService") { input in
             let call = ServiceCall(region: "r", body: input)
             try Self.echo(call)
-            let (talk, now) = (Conversation(call, CloudWatch.model), Things.now)
+            let (talk, now) = (MultiProtocolCall(call, CloudWatch.model), Things.now)
             var watch = CloudWatch(region: "us-east-1")
             _ = try watch.perform(talk.operation, need(talk.input), at: now)
         },
@@ -40,17 +40,17 @@ extension Harness {
         Harness("scaling", "AWS/AutoScalingService") { input in
             var watch = CloudWatch(region: "us-east-1")
             var scaling = AutoScaling(region: "us-east-1", seed: 1)
-            let table = TableSight([.init(reads: 5, writes: 10)], isActive: true)
-            let key = ScalingKey(table: "Things", isOfWrites: true).json
-            scaling.see("Things", as: table, &watch, at: Things.now)
+            let table = ObservedTableCapacity([.init(reads: 5, writes: 10)], isActive: true)
+            let key = ScalingKey(table: "Things", isWrite: true).json
+            scaling.observeTable("Things", as: table, &watch, at: Things.now)
             try Self.calls(input) { name, body, now in
                 let json = try JSONValue(parsing: body).adding(key)
-                let output = try scaling.answer(name, json, &watch, at: now) { _ in
+                let output = try scaling.handleRequest(name, json, &watch, at: now) { _ in
                     bytes("TZif2\nGMT0BST,M3.5.0/1,M10.5.0\n")
                 }
                 _ = watch.advance(to: now)
                 scaling.advance(to: now, &watch)
-                scaling.see("Things", as: table, &watch, at: now)
+                scaling.observeTable("Things", as: table, &watch, at: now)
                 return output
             }
             scaling.restore(scaling.saved, at: Things.now)
@@ -62,7 +62,7 @@ extension Harness {
             try Self.calls(input) { method, rest, now in
                 let (target, body) = word(of: rest.replacing(bytes("$ID"), with: bytes(id)))
                 let path = target.utf8.prefix { $0 != UInt8(ascii: "?") }
-                let query = ServiceCall.Parameter.list(bytes(target).dropFirst(path.count + 1))
+                let query = ServiceCall.Parameter.parseList(bytes(target).dropFirst(path.count + 1))
                 let call = ServiceCall(
                     region: "us-east-1",
                     method: method,
@@ -70,16 +70,16 @@ extension Harness {
                     query: query,
                     body: body
                 )
-                let reply = service.answer(call, at: now)
+                let reply = service.respond(to: call, at: now)
                 id = reply.json?.members?.first?.value["id"]?.string ?? id
-                for case .survey(let experiment, _) in service.advance(to: now, alarms: [:]) {
-                    var found = Inventory(
+                for case .fetchInventory(let experiment, _) in service.advance(to: now, alarms: [:]) {
+                    var found = FISTargetInventory(
                         region: "us-east-1",
                         among: ["us-east-1", "eu-west-1"],
                         zones: ["us-east-1a"]
                     )
                     found.globalTables = [("Things", [.init("Drill", "yes")])]
-                    service.take(found, for: experiment, at: now)
+                    service.resolveTargets(in: found, for: experiment, at: now)
                 }
                 return try need(reply.status == 200 ? reply.json : nil)
             }
@@ -91,9 +91,9 @@ extension Harness {
             let time = try need(TimeScale(factor: 1_000 * UInt64(1 + input.count % 16)))
             try Self.calls(input) { name, rest, now in
                 let json = try JSONValue(parsing: rest.replacing(bytes("$ID"), with: bytes(id)))
-                let output = try keys.answer(name, json, time, at: now)
+                let output = try keys.handleRequest(name, json, time, at: now)
                 id = output["KeyMetadata"]?["KeyId"]?.string ?? id
-                _ = (keys.overdue(time, at: now), KeyBook([keys]))
+                _ = (keys.keysDueForArchival(time, at: now), KMSKeyStates([keys]))
                 return output
             }
             hold("what was taken outlives a restart") {
@@ -102,19 +102,19 @@ extension Harness {
             }
         },
         Harness("dax-control", "AWS/DaxControl") { input in
-            var (service, sight) = (DaxService(region: "us-east-1"), DaxSight(firstPort: 8_300))
-            (sight.freeSlot, sight.zones, sight.serving["shop"]) = (13, ["a", "b"], [0, 1, 2])
-            try Self.calls(input) { try service.answer($0, JSONValue(parsing: $1), sight, at: $2) }
+            var (service, observation) = (DaxService(region: "us-east-1"), DaxHostState(firstPort: 8_300))
+            (observation.freeSlot, observation.zones, observation.serving["shop"]) = (13, ["a", "b"], [0, 1, 2])
+            try Self.calls(input) { try service.handleRequest($0, JSONValue(parsing: $1), observation, at: $2) }
             hold("what was taken outlives a restart") {
-                DaxService(region: "us-east-1", saved: service.saved).orders.count
-                    == service.orders.count
+                DaxService(region: "us-east-1", saved: service.saved).desiredClusters.count
+                    == service.desiredClusters.count
             }
         },
     ]
 
     /// Answers a call with its own input, which takes any value through the writer too.
     private static func echo(_ call: ServiceCall) throws {
-        let talk = Conversation(call, CloudWatch.model)
+        let talk = MultiProtocolCall(call, CloudWatch.model)
         _ = talk.reply(try need(talk.input), id: "1")
     }
 

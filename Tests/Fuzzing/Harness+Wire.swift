@@ -25,7 +25,7 @@ extension Harness {
                         found += [Array(bytes[request.target]), Array(bytes[request.body])]
                         _ = ContentEncoding.preferred(bytes, request.acceptEncoding)
                         _ = PercentCoding.decoded(bytes[request.query])
-                        _ = try? TriggerPath.request(request, bytes)
+                        _ = try? LambdaRESTRouter.translate(request, bytes)
                         // Else a request could be smuggled past the gateway in another one.
                         hold("a node sees the one request that the gateway saw") {
                             var (relayed, node) = ([UInt8](), RequestParser(limits: Self.roomy))
@@ -68,14 +68,14 @@ extension Harness {
                 }
                 var cache = LeaderCache()
                 for part in found {
-                    if let hint = LeaderHint(decoding: part) { cache.learn(hint, node: 0) }
+                    if let hint = LeaderHint(decoding: part) { cache.record(hint, node: 0) }
                     _ = part.withUnsafeBytes { cache.leader(ofBody: $0, isRead: true) }
                     _ = part.withUnsafeBytes { cache.leader(ofBody: $0, isRead: false) }
                 }
             }
         },
         Harness("trace-header", "Platform/Tracing") { input in
-            _ = OTLP.rejected(in: input)
+            _ = OTLP.rejectedCount(in: input)
             let parent = try need(TraceHeader(among: input[...])).parent
             let passed = bytes("traceparent: " + parent.traceparent)
             hold("it is read as it was written") {
@@ -111,7 +111,7 @@ extension Harness {
         },
         Harness("dns", "AWS/DNSFailover") { input in
             let regions = [RoutedRegion(name: "a", rank: 0, roundTrips: [:])]
-            var router = Router(RoutingSettings(), regions: regions, seed: 1, now: .zero)
+            var router = FailoverRouter(RoutingSettings(), regions: regions, seed: 1, now: .zero)
             _ = DNSQuery.recordCount(in: input)
             let reply = try need(router.reply(to: input, from: "a"))
             hold("a reply fits, and names its question") {
@@ -129,7 +129,7 @@ extension Harness {
                         case .request(let length):
                             found.append(Array(rest[..<length]))
                             rest.removeFirst(length)
-                        case .unanswered(let length): rest.removeFirst(length)
+                        case .oneWay(let length): rest.removeFirst(length)
                         }
                     }
                 }
@@ -141,7 +141,7 @@ extension Harness {
                     let request = try DaxRequest.read($0, lists) { _ in Things.schema }
                     guard case .call(let call) = request else { return }
                     var answer: [UInt8] = []
-                    call.answer(.success(.getItem(.init(item: Things.item))), lists, to: &answer)
+                    call.appendResponse(.success(.getItem(.init(item: Things.item))), lists, to: &answer)
                 }
             }
         },
@@ -158,7 +158,7 @@ extension Harness {
         Harness("peer-message", "Base/Primitives", golden: ["messages"]) { input in
             func again(_ bytes: [UInt8]) throws -> [UInt8] {
                 let message = try Message(decoding: bytes, in: bytes.indices)
-                _ = message.fault(from: NodeID(1), in: Self.layout, wall: Things.now)
+                _ = message.validationError(from: NodeID(1), in: Self.layout, wall: Things.now)
                 var writer = ByteWriter()
                 message.encode(into: &writer)
                 return writer.bytes
@@ -182,7 +182,7 @@ extension Harness {
                 hold("it is read as it was written") {
                     try CatalogCommand(decoding: written).encoded == written
                 }
-            } else if (try? EntryBody(decoding: input)) == nil {
+            } else if (try? SharedEntryBody(decoding: input)) == nil {
                 var catalog = Catalog(region: RegionID(1), ring: Self.ring, replicationFactor: 3)
                 try catalog.restore(input)
             }

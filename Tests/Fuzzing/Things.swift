@@ -33,7 +33,7 @@ enum Things {
         } + [(bytes(":type"), .string(bytes("S")))]
     )
 
-    private static let facts = TableFacts(
+    private static let facts = TableAccessMetadata(
         json(
             """
             {"name":"Things","keys":{"partition":[["pk",0]],"sort":[["sk",1]]},"stream":"latest",
@@ -57,13 +57,13 @@ enum Things {
         )
     ).identity(named: "ann")
 
-    static func hearing(_ name: String, _ body: [UInt8]) throws -> Hearing {
-        let operation = try need(Registry.all.first { $0.name == name })
-        let call = try Call(operation, body: body.indices, in: body, region: "us-east-1")
-        return Hearing(
+    static func hearing(_ name: String, _ body: [UInt8]) throws -> RequestAuthorizer {
+        let operation = try need(OperationRegistry.all.first { $0.name == name })
+        let call = try AuthorizationRequest(operation, body: body.indices, in: body, region: "us-east-1")
+        return RequestAuthorizer(
             call,
-            tables: call.places.map { $0?.mark == .name("Others") ? nil : self.facts },
-            Circumstances(now: self.now, address: "127.0.0.1", userAgent: "test")
+            tables: call.tableLocators.map { $0?.identifier == .name("Others") ? nil : self.facts },
+            RequestOrigin(now: self.now, address: "127.0.0.1", userAgent: "test")
         )
     }
 }

@@ -28,6 +28,6 @@ import Testing
     @Test func everyOperationHasASeed() {
         let seeds = Harness.all.filter { $0.name.hasSuffix("-request") }.flatMap(\.seeds)
         let names = seeds.map { String(decoding: $0.prefix { $0 != 0x20 }, as: UTF8.self) }
-        #expect(Set(Registry.all.map(\.name)).subtracting(names) == [])
+        #expect(Set(OperationRegistry.all.map(\.name)).subtracting(names) == [])
     }
 }

@@ -16,13 +16,13 @@ extension EventLoop {
 
 /// A connection of a test: sends bytes, collects answers if they are HTTP, and sees its end.
 package final class FakeClient {
-    package struct Answer: Equatable {
+    package struct Response: Equatable {
         package var status: Int
         package var body: String
         package var head: String
     }
 
-    package private(set) var answers: [Answer] = []
+    package private(set) var responses: [Response] = []
     package private(set) var isClosed = false
     package private(set) var tcp: TCPConnection?
     private var queued: [UInt8] = []
@@ -48,8 +48,8 @@ package final class FakeClient {
     private func received(_ bytes: UnsafeRawBufferPointer) {
         self.parser.append(bytes)
         while let response = try? self.parser.next() {
-            self.answers.append(
-                Answer(
+            self.responses.append(
+                Response(
                     status: response.status,
                     body: String(decoding: self.parser.bytes[response.body], as: UTF8.self),
                     head: String(decoding: self.parser.bytes[response.head], as: UTF8.self)

@@ -2,7 +2,7 @@ import JSON
 import Primitives
 
 extension CBOR {
-    /// An answer, in which the members of these names are times.
+    /// Converts a JSON response to CBOR, tagging the members named in `times` as timestamps.
     init(_ json: JSONValue, times: Set<String>, isTime: Bool = false) {
         switch json {
         case .null: self = .null
@@ -22,7 +22,7 @@ extension CBOR {
         }
     }
 
-    /// What the JSON protocol would have sent in its place.
+    /// The equivalent value in the JSON protocol.
     var json: JSONValue {
         switch self {
         case .unsigned(let value): .integer(value)

@@ -19,7 +19,7 @@ public indirect enum CBOR: Equatable, Sendable {
     case map([Entry])
     case tagged(UInt64, CBOR)
     case bool(Bool)
-    /// Also what is `undefined`.
+    /// Represents both `null` and `undefined`.
     case null
     case float(Double)
 
@@ -30,7 +30,7 @@ public indirect enum CBOR: Equatable, Sendable {
         value < 0 ? .negative(UInt64(~value)) : .unsigned(UInt64(value))
     }
 
-    /// With definite lengths, the shortest heads, and floats of 64 bits.
+    /// The encoded item, using definite lengths, the shortest heads and 64-bit floats.
     public var encoded: [UInt8] {
         var out: [UInt8] = []
         self.append(to: &out)
@@ -39,25 +39,25 @@ public indirect enum CBOR: Equatable, Sendable {
 
     private func append(to out: inout [UInt8]) {
         switch self {
-        case .unsigned(let value): Self.head(0, value, &out)
-        case .negative(let value): Self.head(1, value, &out)
+        case .unsigned(let value): Self.appendHead(major: 0, argument: value, to: &out)
+        case .negative(let value): Self.appendHead(major: 1, argument: value, to: &out)
         case .bytes(let bytes):
-            Self.head(2, UInt64(bytes.count), &out)
+            Self.appendHead(major: 2, argument: UInt64(bytes.count), to: &out)
             out += bytes
         case .text(let text):
-            Self.head(3, UInt64(text.utf8.count), &out)
+            Self.appendHead(major: 3, argument: UInt64(text.utf8.count), to: &out)
             out += text.utf8
         case .array(let elements):
-            Self.head(4, UInt64(elements.count), &out)
+            Self.appendHead(major: 4, argument: UInt64(elements.count), to: &out)
             for element in elements { element.append(to: &out) }
         case .map(let entries):
-            Self.head(5, UInt64(entries.count), &out)
+            Self.appendHead(major: 5, argument: UInt64(entries.count), to: &out)
             for entry in entries {
                 entry.key.append(to: &out)
                 entry.value.append(to: &out)
             }
         case .tagged(let tag, let value):
-            Self.head(6, tag, &out)
+            Self.appendHead(major: 6, argument: tag, to: &out)
             value.append(to: &out)
         case .bool(let value): out.append(value ? 0xF5 : 0xF4)
         case .null: out.append(0xF6)
@@ -67,7 +67,7 @@ public indirect enum CBOR: Equatable, Sendable {
         }
     }
 
-    private static func head(_ major: UInt8, _ argument: UInt64, _ out: inout [UInt8]) {
+    private static func appendHead(major: UInt8, argument: UInt64, to out: inout [UInt8]) {
         guard argument >= 24 else { return out.append(major << 5 | UInt8(argument)) }
         var power: UInt8 = 0
         while power < 3, argument >> (8 << UInt64(power)) != 0 { power += 1 }
@@ -76,8 +76,8 @@ public indirect enum CBOR: Equatable, Sendable {
     }
 
     private static func append(_ value: UInt64, width: Int, _ out: inout [UInt8]) {
-        for place in (0..<width).reversed() {
-            out.append(UInt8(truncatingIfNeeded: value >> UInt64(8 * place)))
+        for index in (0..<width).reversed() {
+            out.append(UInt8(truncatingIfNeeded: value >> UInt64(8 * index)))
         }
     }
 }

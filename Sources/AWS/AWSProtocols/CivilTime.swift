@@ -1,22 +1,22 @@
 import Primitives
 
-/// Times as ISO 8601 writes them, and as seconds since 1970.
+/// Converts between ISO 8601 strings and seconds since 1970.
 public enum CivilTime {
-    /// The last second that a ``WallTime`` can tell for certain, in the year 2540.
+    /// The latest second that a ``WallTime`` can safely represent, in the year 2540.
     public static let secondsMax = 18_000_000_000.0
 
     /// `2026-12-26T14:50:00Z`, with milliseconds where there are any.
     public static func iso(_ seconds: Double) -> String {
         let bounded = seconds > 0 ? min(seconds, self.secondsMax) : 0
         let milliseconds = UInt64((bounded * 1_000).rounded())
-        let label = Timestamp.label(WallTime(nanoseconds: milliseconds * 1_000_000))
+        let label = TimestampFormat.label(WallTime(nanoseconds: milliseconds * 1_000_000))
         return (milliseconds % 1_000 == 0 ? String(label.dropLast(4)) : label) + "Z"
     }
 
     /// Reads a date, or a date with a time; without a zone it is in UTC.
     public static func seconds(iso: String) -> Double? {
         var rest = Array(iso.utf8)[...]
-        func take(_ sign: Unicode.Scalar) -> Bool {
+        func consume(_ sign: Unicode.Scalar) -> Bool {
             guard rest.first == UInt8(ascii: sign) else { return false }
             rest.removeFirst()
             return true
@@ -28,26 +28,26 @@ public enum CivilTime {
             let value = text.reduce(0) { $0 * 10 + Int($1 - 0x30) }
             return range.contains(value) ? value : nil
         }
-        guard let year = digits(4, in: 1...9_999), take("-"), let month = digits(2, in: 1...12),
-            take("-"), let day = digits(2, in: 1...31)
+        guard let year = digits(4, in: 1...9_999), consume("-"), let month = digits(2, in: 1...12),
+            consume("-"), let day = digits(2, in: 1...31)
         else { return nil }
-        let days = Timestamp.days(year, month, day)
-        guard month == 12 || days < Timestamp.days(year, month + 1, 1) else { return nil }
+        let days = TimestampFormat.days(year: year, month: month, day: day)
+        guard month == 12 || days < TimestampFormat.days(year: year, month: month + 1, day: 1) else { return nil }
         var seconds = Double(days * 86_400)
         guard !rest.isEmpty else { return seconds }
-        guard take("T"), let hour = digits(2, in: 0...23), take(":"),
-            let minute = digits(2, in: 0...59), let second = take(":") ? digits(2, in: 0...60) : 0
+        guard consume("T"), let hour = digits(2, in: 0...23), consume(":"),
+            let minute = digits(2, in: 0...59), let second = consume(":") ? digits(2, in: 0...60) : 0
         else { return nil }
         seconds += Double(hour * 3_600 + minute * 60 + second)
-        if take(".") {
+        if consume(".") {
             let fraction = rest.prefix(while: self.isDigit)
             rest.removeFirst(fraction.count)
             seconds += Double("0." + String(decoding: fraction, as: UTF8.self)) ?? 0
         }
-        if rest.isEmpty || take("Z") { return rest.isEmpty ? seconds : nil }
-        let isWest = take("-")
-        guard isWest || take("+"), let hours = digits(2, in: 0...23) else { return nil }
-        _ = take(":")
+        if rest.isEmpty || consume("Z") { return rest.isEmpty ? seconds : nil }
+        let isWest = consume("-")
+        guard isWest || consume("+"), let hours = digits(2, in: 0...23) else { return nil }
+        _ = consume(":")
         guard let minutes = rest.isEmpty ? 0 : digits(2, in: 0...59), rest.isEmpty else {
             return nil
         }

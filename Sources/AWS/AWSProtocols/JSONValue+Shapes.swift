@@ -2,14 +2,16 @@ public import JSON
 public import Primitives
 
 extension JSONValue {
-    /// Always with a fraction or an exponent, by which CBOR tells it from an integer; null for
-    /// what JSON cannot say.
+    /// Returns a floating-point number, or null if the value is not finite.
+    ///
+    /// It always has a fraction or an exponent, so the CBOR encoder can distinguish it from an
+    /// integer.
     public static func real(_ value: Double) -> JSONValue {
         value.isFinite ? .number(value.description) : .null
     }
 
     /// Seconds since 1970, with milliseconds.
-    public static func seconds(_ time: WallTime) -> JSONValue { .number(Timestamp.seconds(time)) }
+    public static func seconds(_ time: WallTime) -> JSONValue { .number(TimestampFormat.seconds(time)) }
 
     /// Tags as a list, in the order of their keys.
     public static func tags(_ tags: [String: String]) -> JSONValue {

@@ -5,7 +5,8 @@ enum QueryForm {
     private typealias Field = (path: ArraySlice<Substring>, value: String)
     private static let depthMax = 16
 
-    /// The tree that the names describe, with texts for leaves; nil when it is too deep.
+    /// Builds a JSON tree with string leaves from dotted parameter names, or returns nil if it is
+    /// too deep.
     static func json(_ parameters: [ServiceCall.Parameter]) -> JSONValue? {
         let fields = parameters.map { Field($0.name.split(separator: ".")[...], $0.value) }
         guard fields.allSatisfy({ $0.path.count <= self.depthMax }) else { return nil }

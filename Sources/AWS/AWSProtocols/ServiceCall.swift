@@ -1,9 +1,9 @@
 import HTTP
 public import JSON
 
-/// A request to a service other than DynamoDB, as the gateway has passed it on.
+/// A request to a service other than DynamoDB, forwarded by the gateway.
 public struct ServiceCall: Equatable, Sendable {
-    /// A name with its value, of a query or among headers.
+    /// A query parameter or a header.
     public struct Parameter: Equatable, Sendable {
         public var name: String
         public var value: String
@@ -14,19 +14,19 @@ public struct ServiceCall: Equatable, Sendable {
         }
 
         /// Reads a query, or the body of a form.
-        public static func list(_ bytes: ArraySlice<UInt8>) -> [Parameter] {
+        public static func parseList(_ bytes: ArraySlice<UInt8>) -> [Parameter] {
             PercentCoding.parameters(in: bytes).map { Parameter($0.name, $0.value) }
         }
     }
 
     public var region: String
     public var method: String
-    /// As it was sent, without the query.
+    /// The undecoded path, without the query.
     public var path: String
     public var query: [Parameter]
     /// `X-Amz-Target`.
     public var target: String
-    /// Inflated, if it was sent compressed.
+    /// The decompressed request body.
     public var body: [UInt8]
 
     public init(
@@ -45,7 +45,7 @@ public struct ServiceCall: Equatable, Sendable {
         self.body = body
     }
 
-    /// The target behind its last dot.
+    /// The part of the target after its last dot.
     public var operation: String { self.target.split(separator: ".").last.map(String.init) ?? "" }
 
     /// The parts of the path, decoded.
@@ -55,7 +55,7 @@ public struct ServiceCall: Equatable, Sendable {
         }
     }
 
-    /// The body, if it is a JSON object; none counts as an empty one.
+    /// The body if it is a JSON object; an empty body counts as an empty object.
     public var json: JSONValue? {
         guard !self.body.isEmpty else { return [:] }
         guard let json = try? JSONValue(parsing: self.body), json.members != nil else { return nil }

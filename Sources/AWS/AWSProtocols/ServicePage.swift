@@ -1,16 +1,17 @@
 public import JSON
 
-/// So much of a list as one answer has.
+/// One page of a paginated list.
 ///
-/// Its token names the key of its last entry, so what comes and goes meanwhile moves no other.
+/// The token holds the last entry's key, so concurrent insertions and deletions do not shift other
+/// entries.
 public struct ServicePage<Entry> {
-    private static var mark: String { "after-" }
+    private static var tokenPrefix: String { "after-" }
 
     public let entries: [Entry]
-    /// Where the next page goes on; nil on the last.
+    /// The token for the next page, or nil on the last page.
     public let token: String?
 
-    /// `all` is in the order of its keys; nil for a token that no page has given.
+    /// Selects a page of `all`, which must be sorted by key, or fails if the token is invalid.
     public init?<Key: Comparable & LosslessStringConvertible>(
         of all: [Entry],
         after token: String?,
@@ -19,17 +20,17 @@ public struct ServicePage<Entry> {
     ) {
         var rest = all[...]
         if let bytes = token?.utf8 {
-            // By bytes: a key's first character may combine with the mark's last.
-            let text = String(decoding: bytes.dropFirst(Self.mark.utf8.count), as: UTF8.self)
-            guard bytes.starts(with: Self.mark.utf8), let last = Key(text) else { return nil }
+            // Compare bytes, because the key's first character may combine with the prefix's last.
+            let text = String(decoding: bytes.dropFirst(Self.tokenPrefix.utf8.count), as: UTF8.self)
+            guard bytes.starts(with: Self.tokenPrefix.utf8), let last = Key(text) else { return nil }
             rest = rest.drop { key($0) <= last }
         }
         let entries = Array(rest.prefix(size))
         self.entries = entries
-        self.token = rest.count > size ? entries.last.map { Self.mark + key($0).description } : nil
+        self.token = rest.count > size ? entries.last.map { Self.tokenPrefix + key($0).description } : nil
     }
 
-    /// An answer with the entries under `name`, and the token if there is one.
+    /// Returns a response with the entries under `name` and the token, if any.
     public func json(
         _ name: String,
         token tokenName: String = "NextToken",

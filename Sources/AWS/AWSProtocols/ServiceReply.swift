@@ -1,6 +1,6 @@
 public import JSON
 
-/// A refusal, with the code that SDKs show.
+/// An error response, with the code that SDKs show.
 public struct ServiceFailure: Error, Equatable, Sendable {
     public var status: Int
     public var code: String
@@ -13,10 +13,10 @@ public struct ServiceFailure: Error, Equatable, Sendable {
     }
 }
 
-/// The answer to a ``ServiceCall``.
+/// The response to a ``ServiceCall``.
 public struct ServiceReply: Equatable, Sendable {
-    /// The protocols that speak JSON, by their content types.
-    public enum Dialect: String, Sendable {
+    /// The JSON-based protocols and their content types.
+    public enum JSONProtocol: String, Sendable {
         case json10 = "application/x-amz-json-1.0"
         case json11 = "application/x-amz-json-1.1"
         case restJSON = "application/json"
@@ -24,7 +24,7 @@ public struct ServiceReply: Equatable, Sendable {
 
     public var status: Int
     public var contentType: String
-    /// They are sent as they are: nothing that a client said belongs here.
+    /// Response headers, which are sent unescaped and must never contain client input.
     public var headers: [ServiceCall.Parameter] = []
     public var body: [UInt8]
 
@@ -34,11 +34,11 @@ public struct ServiceReply: Equatable, Sendable {
         self.body = body
     }
 
-    public init(_ json: JSONValue, _ dialect: Dialect, status: Int = 200) {
+    public init(_ json: JSONValue, _ dialect: JSONProtocol, status: Int = 200) {
         self.init(status: status, contentType: dialect.rawValue, body: json.serialized())
     }
 
-    public init(_ failure: ServiceFailure, _ dialect: Dialect) {
+    public init(_ failure: ServiceFailure, _ dialect: JSONProtocol) {
         let json: JSONValue = [
             "__type": .string(failure.code), "message": .string(failure.message),
         ]

@@ -3,17 +3,17 @@ public import Primitives
 
 /// One call, as CloudTrail would have recorded it.
 public struct AuditEvent: Sendable {
-    /// Who has called.
+    /// The identity that made a call.
     public enum Caller: Sendable {
-        /// Nobody has proved anything; the key is the one that was named.
+        /// An unauthenticated caller, with the access key that it claimed.
         case unknown(key: String)
         /// One of Atoll's own commands or processes.
         case atoll
-        case root(Known)
-        case user(Known, name: String)
-        case session(Known, role: String)
+        case root(Details)
+        case user(Details, name: String)
+        case session(Details, role: String)
 
-        public struct Known: Sendable {
+        public struct Details: Sendable {
             let id: String
             let arn: String
             let account: String
@@ -34,18 +34,20 @@ public struct AuditEvent: Sendable {
     public var name: String
     public var region: String
     public var time: WallTime
-    public var isOnData = false
-    public var onlyReads = false
+    public var isDataEvent = false
+    public var isReadOnly = false
     public var address = ""
     public var userAgent = ""
-    /// As ``Parameters`` gives them.
+    /// The request parameters, as redacted by ``AuditParameters``.
     public var parameters = JSONValue.null
-    /// What policies must allow for it.
-    public var needs: [(action: String, resource: String)] = []
+    /// The permissions that the call requires.
+    public var requiredPermissions: [(action: String, resource: String)] = []
 
-    /// Longer parameters and answers are left out of a record, as CloudTrail leaves them out.
+    /// The size above which a record omits parameters and responses, as in CloudTrail.
     private static let partBytesMax = 100 << 10
-    /// Of a call that has failed: anybody with a key can make those, to fill the trail.
+    /// The size limit for a failed call's parameters.
+    ///
+    /// It is lower because any key holder could fill the trail with failed calls.
     private static let failedBytesMax = 4 << 10
 
     public init(service: String, name: String, region: String, time: WallTime) {
@@ -55,67 +57,71 @@ public struct AuditEvent: Sendable {
         self.time = time
     }
 
-    /// The record of the call with its answer; without a status nobody was asked.
+    /// Builds the record of the call and its response.
+    ///
+    /// A nil status means that the request was never forwarded.
     public func record(id: String, status: Int?, body: ArraySlice<UInt8>, requestID: String)
         -> JSONValue
     {
         let isFailure = status.map { $0 >= 400 } ?? true
-        let tellsAnswer =
-            !isFailure && !self.isOnData && !self.onlyReads && self.service == "dynamodb"
-        // That of a failed condition may have an item, and still has to tell its error.
-        let isRead = isFailure || tellsAnswer && body.count <= Self.partBytesMax
-        let answer = isRead ? try? JSONValue(parsing: Array(body)) : nil
+        let includesResponse =
+            !isFailure && !self.isDataEvent && !self.isReadOnly && self.service == "dynamodb"
+        // Parse errors of any size: a failed condition's response may hold a large item.
+        let isRead = isFailure || includesResponse && body.count <= Self.partBytesMax
+        let response = isRead ? try? JSONValue(parsing: Array(body)) : nil
         var record: JSONValue = [
             "eventVersion": "1.09", "userIdentity": self.caller.json,
-            "eventTime": .string(Timestamp.label(self.time).dropLast(4) + "Z"),
+            "eventTime": .string(TimestampFormat.label(self.time).dropLast(4) + "Z"),
             "eventSource": .string(self.service + ".amazonaws.com"),
             "eventName": .string(self.name),
             "awsRegion": .string(self.region), "sourceIPAddress": .string(self.address),
             "userAgent": .string(self.userAgent),
         ]
-        if isFailure { record = record.adding(self.failure(status, answer)) }
+        if isFailure { record = record.adding(self.errorFields(status: status, response: response)) }
         let bytes = self.parameters.serialized().count
         let fits =
             bytes <= (isFailure ? Self.failedBytesMax : Self.partBytesMax)
             && Self.depth(of: self.parameters) < JSONReader.depthMax
         return record.adding([
-            "requestParameters": fits ? self.parameters : Parameters.omitted(bytes: bytes),
-            "responseElements": tellsAnswer ? answer.map(Parameters.ofControl) ?? .null : .null,
+            "requestParameters": fits ? self.parameters : AuditParameters.omitted(bytes: bytes),
+            "responseElements": includesResponse ? response.map(AuditParameters.forManagementEvent) ?? .null : .null,
             "additionalEventData": [
                 "needs": .array(
-                    self.needs.map {
+                    self.requiredPermissions.map {
                         ["action": .string($0.action), "resource": .string($0.resource)]
                     }
                 )
             ],
             "requestID": .string(requestID), "eventID": .string(id),
-            "readOnly": .bool(self.onlyReads),
+            "readOnly": .bool(self.isReadOnly),
             "resources": .array(self.resources), "eventType": "AwsApiCall",
         ]).adding(self.service == "dynamodb" ? ["apiVersion": "2012-08-10"] : [:]).adding([
-            "managementEvent": .bool(!self.isOnData), "recipientAccountId": .string(OwnAccount.id),
-            "eventCategory": self.isOnData ? "Data" : "Management",
+            "managementEvent": .bool(!self.isDataEvent), "recipientAccountId": .string(OwnAccount.id),
+            "eventCategory": self.isDataEvent ? "Data" : "Management",
         ])
     }
 
-    /// A record is one deeper than its parameters, and one that is too deep could not be read.
+    /// Returns the nesting depth of a value.
+    ///
+    /// A record is one level deeper than its parameters and must stay within the parser's limit.
     private static func depth(of json: JSONValue) -> Int {
         guard let inner = json.array ?? json.members?.map(\.value) else { return 0 }
         return 1 + inner.reduce(0) { max($0, self.depth(of: $1)) }
     }
 
-    private func failure(_ status: Int?, _ answer: JSONValue?) -> JSONValue {
+    private func errorFields(status: Int?, response: JSONValue?) -> JSONValue {
         guard let status else {
             return [
                 "errorCode": "ClientGone",
                 "errorMessage": "The client disconnected before the request was forwarded",
             ]
         }
-        let type = answer?.errorName
-        var message = answer?.errorMessage ?? ""
-        let hasValues = self.isOnData || self.name == "ExportTableToPointInTime"
-        // Some of these quote the value that they refuse.
+        let type = response?.errorName
+        var message = response?.errorMessage ?? ""
+        let hasValues = self.isDataEvent || self.name == "ExportTableToPointInTime"
+        // Some of these messages quote the rejected value.
         if hasValues, type == "ValidationException" || type == "SerializationException" {
-            message = Parameters.redacted
+            message = AuditParameters.redacted
         }
         return [
             "errorCode": .string(
@@ -125,10 +131,10 @@ public struct AuditEvent: Sendable {
         ]
     }
 
-    /// Tables and streams, each once.
+    /// The distinct tables and streams that the call accesses.
     private var resources: [JSONValue] {
         var seen: Set<String> = []
-        return self.needs.compactMap { need in
+        return self.requiredPermissions.compactMap { need in
             let path = need.resource.split(separator: "/")
             guard path.first?.hasSuffix(":table") == true else { return nil }
             let isStream = path.count > 2 && path[2] == "stream"
@@ -145,7 +151,7 @@ public struct AuditEvent: Sendable {
 
 extension AuditEvent.Caller {
     fileprivate var json: JSONValue {
-        func json(_ type: JSONValue, _ known: Known) -> JSONValue {
+        func json(_ type: JSONValue, _ known: Details) -> JSONValue {
             [
                 "type": type, "principalId": .string(known.id), "arn": .string(known.arn),
                 "accountId": .string(known.account), "accessKeyId": .string(known.key),

@@ -1,10 +1,10 @@
 public import JSON
 
-/// A line of a trail, read again.
+/// A parsed line of the audit trail.
 public struct TrailRecord: Sendable {
     public let json: JSONValue
 
-    /// Nil for a line that is no record.
+    /// Parses a line, or fails if it is not a record.
     public init?(_ line: ArraySlice<UInt8>) {
         guard let json = try? JSONValue(parsing: Array(line)), json["eventName"]?.string != nil
         else {
@@ -15,7 +15,7 @@ public struct TrailRecord: Sendable {
 
     public var operation: String { self.json["eventName"]?.string ?? "" }
     public var error: String? { self.json["errorCode"]?.string }
-    public var isOfAtoll: Bool { self.json["userIdentity"]?["type"]?.string == "AWSService" }
+    public var isInternal: Bool { self.json["userIdentity"]?["type"]?.string == "AWSService" }
 
     /// A user's or a role's name, `root`, `atoll`, or else the key that was named.
     public var caller: String {
@@ -26,8 +26,8 @@ public struct TrailRecord: Sendable {
         return name?.string ?? identity?["accessKeyId"]?.string ?? ""
     }
 
-    /// By ``caller``, or by the id of a key.
-    public func isOf(_ name: String) -> Bool {
+    /// Returns whether `name` equals ``caller`` or the access key ID.
+    public func matchesCaller(_ name: String) -> Bool {
         self.caller == name || self.json["userIdentity"]?["accessKeyId"]?.string == name
     }
 
@@ -37,7 +37,7 @@ public struct TrailRecord: Sendable {
         }
     }
 
-    var needs: [(action: String, resource: String)] {
+    var requiredPermissions: [(action: String, resource: String)] {
         (self.json["additionalEventData"]?["needs"]?.array ?? []).compactMap { need in
             need["action"]?.string.flatMap { action in need["resource"]?.string.map { (action, $0) }
             }

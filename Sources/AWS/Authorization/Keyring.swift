@@ -2,11 +2,11 @@ public import IAMPolicy
 public import JSON
 public import Primitives
 
-/// Somebody who may sign requests, and what they are allowed.
+/// A principal that can sign requests, with its permissions.
 public final class Identity: Sendable {
     public let principal: Principal
     public let permissions: Permissions
-    /// Keys of conditions that come with every request of theirs, as a web identity's `sub` does.
+    /// Condition keys added to each of the principal's requests, such as a web identity's `sub`.
     let context: FixedContext
 
     init(principal: Principal, permissions: Permissions, context: FixedContext) {
@@ -16,54 +16,54 @@ public final class Identity: Sendable {
     }
 }
 
-/// An access key, with whose it is.
+/// An access key and its owner.
 public struct AccessKey: Sendable {
     public let id: String
     public let secret: String
-    /// Of a session, as is `expiresAt`.
+    /// The session token; like `expiresAt`, it is set only for sessions.
     public let token: String?
     public let expiresAt: WallTime?
     public let identity: Identity
 }
 
-/// What is wrong with a file of keys, and where.
-public struct KeyringFault: Error, Equatable, Sendable {
+/// An error in a key file, with its location.
+public struct KeyringError: Error, Equatable, Sendable {
     public let message: String
 }
 
-/// The users, roles and sessions of a cluster, as its file of keys has them.
+/// The users, roles and sessions defined in a cluster's key file.
 public struct Keyring: Sendable {
-    /// The root's first, then those of users and of sessions, in the order of the file.
+    /// The root key, followed by user keys and session keys in file order.
     public private(set) var keys: [AccessKey] = []
-    /// Each as a session without policies of its own.
+    /// The roles, each represented as a session without session policies.
     public private(set) var roles: [Identity] = []
 
     public static let bytesMax = 8 << 20
     public static let root = "root"
-    /// The name of a session that was given none.
+    /// The default session name.
     public static let sessionName = "atoll"
 
-    /// Nobody has a key.
+    /// Creates an empty keyring.
     public init() {}
 
-    public init(_ json: JSONValue) throws(KeyringFault) {
-        let file = try KeyEntry(
+    public init(_ json: JSONValue) throws(KeyringError) {
+        let file = try KeyFileEntry(
             json,
             at: "the file",
             known: ["root", "users", "roles", "sessions"]
         )
         if let root = json["root"] {
-            let entry = try KeyEntry(root, at: "root", known: ["key", "secret"])
+            let entry = try KeyFileEntry(root, at: "root", known: ["key", "secret"])
             try self.add(entry, of: Self.rootIdentity)
         }
         let grants = ["account", "tags", "context", "policies", "boundary"]
         for user in try file.members("users") {
-            let entry = try KeyEntry(
+            let entry = try KeyFileEntry(
                 user.value,
                 at: "user \(user.name)",
                 known: grants + ["key", "secret"]
             )
-            let name = try self.newName(user.name, entry)
+            let name = try self.validatedUniqueName(user.name, entry)
             let principal = Principal.user(
                 name,
                 account: try entry.account(),
@@ -72,26 +72,26 @@ public struct Keyring: Sendable {
             try self.add(entry, of: try entry.identity(principal))
         }
         for role in try file.members("roles") {
-            let entry = try KeyEntry(role.value, at: "role \(role.name)", known: grants)
-            let name = try self.newName(role.name, entry)
+            let entry = try KeyFileEntry(role.value, at: "role \(role.name)", known: grants)
+            let name = try self.validatedUniqueName(role.name, entry)
             self.roles.append(try Self.session(nil, ofRole: name, entry))
         }
-        for (place, session) in try file.list("sessions").enumerated() {
-            let entry = try KeyEntry(
+        for (index, session) in try file.list("sessions").enumerated() {
+            let entry = try KeyFileEntry(
                 session,
-                at: "session \(place + 1)",
+                at: "session \(index + 1)",
                 known: ["role", "name", "key", "secret", "token", "expires", "context", "policies"]
             )
             let name = try entry.text("role")
             guard let role = json["roles"]?[name] else {
-                throw entry.fault("there is no role \(name)")
+                throw entry.makeError("there is no role \(name)")
             }
-            let granted = try KeyEntry(role, at: "role \(name)", known: grants)
+            let granted = try KeyFileEntry(role, at: "role \(name)", known: grants)
             try self.add(entry, of: try Self.session(entry, ofRole: name, granted))
         }
     }
 
-    /// The root, a user or a role by name, or whoever has the key of this id.
+    /// Finds the root, a user or a role by name, or a key's owner by access key ID.
     public func identity(named name: String) -> Identity? {
         if name == Self.root { return Self.rootIdentity }
         let key = self.keys.first {
@@ -108,12 +108,12 @@ public struct Keyring: Sendable {
     )
 
     private static func session(
-        _ session: KeyEntry?,
+        _ session: KeyFileEntry?,
         ofRole name: String,
-        _ role: KeyEntry
-    ) throws(KeyringFault) -> Identity {
+        _ role: KeyFileEntry
+    ) throws(KeyringError) -> Identity {
         let principal = Principal.session(
-            try session?.name(try session?.text("name") ?? "") ?? self.sessionName,
+            try session?.validatedName(try session?.text("name") ?? "") ?? self.sessionName,
             ofRole: name,
             account: try role.account(),
             tags: try role.tags()
@@ -121,25 +121,25 @@ public struct Keyring: Sendable {
         return try role.identity(principal, session: session)
     }
 
-    private func newName(_ name: String, _ entry: KeyEntry) throws(KeyringFault) -> String {
-        guard self.identity(named: name) == nil else { throw entry.fault("the name is taken") }
-        return try entry.name(name)
+    private func validatedUniqueName(_ name: String, _ entry: KeyFileEntry) throws(KeyringError) -> String {
+        guard self.identity(named: name) == nil else { throw entry.makeError("the name is taken") }
+        return try entry.validatedName(name)
     }
 
-    private mutating func add(_ entry: KeyEntry, of identity: Identity) throws(KeyringFault) {
-        let id = try entry.word("key")
+    private mutating func add(_ entry: KeyFileEntry, of identity: Identity) throws(KeyringError) {
+        let id = try entry.headerSafeString("key")
         guard !id.contains("/"), !id.contains(",") else {
-            throw entry.fault("an access key cannot contain / or ,")
+            throw entry.makeError("an access key cannot contain / or ,")
         }
         guard !self.keys.contains(where: { $0.id == id }) else {
-            throw entry.fault("the key \(id) already belongs to another principal")
+            throw entry.makeError("the key \(id) already belongs to another principal")
         }
         let isSession = identity.principal.kind == .session
         self.keys.append(
             AccessKey(
                 id: id,
-                secret: try entry.word("secret"),
-                token: isSession ? try entry.word("token") : nil,
+                secret: try entry.headerSafeString("secret"),
+                token: isSession ? try entry.headerSafeString("token") : nil,
                 expiresAt: isSession ? try entry.time("expires") : nil,
                 identity: identity
             )

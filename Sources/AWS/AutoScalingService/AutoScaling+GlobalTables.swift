@@ -32,60 +32,60 @@ extension AutoScaling {
     /// Read targets left by an earlier replica stay. Write targets take the source's settings.
     ///
     /// - Returns: the errors of the targets that could not be created.
-    public mutating func adopt(
+    public mutating func copyTargets(
         _ table: String,
         from source: AutoScaling,
-        _ watch: inout CloudWatch,
+        _ cloudWatch: inout CloudWatch,
         at time: WallTime
     ) -> [ServiceFailure] {
         source.targets.compactMap { model in
             let key = model.key
-            guard key.table == table, key.isOfWrites || self.place(of: key) == nil,
+            guard key.table == table, key.isWrite || self.targetIndex(of: key) == nil,
                 let template = source.template(of: key)
             else { return nil }
             let units = source.units(of: key) ?? model.bounds.lowerBound
-            return self.install(template, as: key, units: units, &watch, at: time)
+            return self.install(template, as: key, units: units, &cloudWatch, at: time)
         }
     }
 
     /// Gives the writes of a provisioned global table, and of each new index, a target and policy.
     ///
-    /// Call this after each ``see(_:as:_:at:)``. An existing policy stays. A missing one is copied
-    /// from another replica, or for a new index from its table. After a switch from on-demand
-    /// mode, defaults apply.
+    /// Call this after each ``observeTable(_:as:_:at:)``. An existing policy stays. A missing one
+    /// is copied from another replica, or for a new index from its table. After a switch from
+    /// on-demand mode, defaults apply.
     ///
     /// - Returns: the errors of the targets that could not be created.
     public mutating func setUpWriteScaling(
         of table: String,
         replicas: [AutoScaling],
-        _ watch: inout CloudWatch,
+        _ cloudWatch: inout CloudWatch,
         at time: WallTime
     ) -> [ServiceFailure] {
-        guard let sight = self.sights[table], !sight.isOnDemand, !sight.replicas.isEmpty else {
+        guard let observed = self.observedTables[table], !observed.isOnDemand, !observed.replicas.isEmpty else {
             if self.setups.removeValue(forKey: table) != nil { self.changes += 1 }
             return []
         }
-        let epoch = "\(sight.id) \(sight.onDemandSince ?? "")"
+        let epoch = "\(observed.id) \(observed.onDemandSince ?? "")"
         let setup = self.setups[table]
         // An updating table may still report its previous mode or capacity.
-        guard sight.isActive || setup == nil || setup?.epoch == epoch else { return [] }
+        guard observed.isActive || setup == nil || setup?.epoch == epoch else { return [] }
         let done = setup?.epoch == epoch ? setup?.resources ?? [] : []
-        let keys = sight.throughputs.filter { $0.writes > 0 }.map {
-            ScalingKey(table: table, index: $0.index, isOfWrites: true)
+        let keys = observed.throughputs.filter { $0.writes > 0 }.map {
+            ScalingKey(table: table, index: $0.index, isWrite: true)
         }
-        let tableKey = ScalingKey(table: table, isOfWrites: true)
-        let ofTable = self.template(of: tableKey)
-        let isSwitched = sight.onDemandSince != nil && !done.contains(tableKey.resource)
+        let tableKey = ScalingKey(table: table, isWrite: true)
+        let tableTemplate = self.template(of: tableKey)
+        let isSwitched = observed.onDemandSince != nil && !done.contains(tableKey.resource)
         var failures: [ServiceFailure] = []
         for key in keys where !done.contains(key.resource) {
             let own = self.template(of: key)
             guard own?.policy == nil, let units = self.units(of: key) else { continue }
             let copied = replicas.compactMap { $0.template(of: key) }.first { $0.policy != nil }
-            guard var template = copied ?? Self.template(key, units, ofTable, isSwitched) else {
+            guard var template = copied ?? Self.derivedTemplate(for: key, units: units, tableTemplate: tableTemplate, isSwitched: isSwitched) else {
                 continue
             }
             template.bounds = own?.bounds ?? template.bounds
-            if let failure = self.install(template, as: key, units: units, &watch, at: time) {
+            if let failure = self.install(template, as: key, units: units, &cloudWatch, at: time) {
                 failures.append(failure)
             }
         }
@@ -98,7 +98,7 @@ extension AutoScaling {
     }
 
     private func template(of key: ScalingKey) -> Template? {
-        self.place(of: key).map { self.targets[$0] }.map { target in
+        self.targetIndex(of: key).map { self.targets[$0] }.map { target in
             Template(bounds: target.bounds, policy: target.policy.map { ($0.name, $0.settings) })
         }
     }
@@ -106,13 +106,13 @@ extension AutoScaling {
     /// Derives settings whose bounds include the provisioned `units`.
     ///
     /// The result is nil for a table whose write scaling a user has disabled.
-    private static func template(
-        _ key: ScalingKey,
-        _ units: Int,
-        _ ofTable: Template?,
-        _ isSwitched: Bool
+    private static func derivedTemplate(
+        for key: ScalingKey,
+        units: Int,
+        tableTemplate: Template?,
+        isSwitched: Bool
     ) -> Template? {
-        if let bounds = ofTable?.bounds, let settings = ofTable?.policy?.settings {
+        if let bounds = tableTemplate?.bounds, let settings = tableTemplate?.policy?.settings {
             return Template(
                 bounds: min(bounds.lowerBound, units)...max(bounds.upperBound, units),
                 policy: (key.defaultPolicyName, settings)
@@ -130,14 +130,14 @@ extension AutoScaling {
         _ template: Template,
         as key: ScalingKey,
         units: Int,
-        _ watch: inout CloudWatch,
+        _ cloudWatch: inout CloudWatch,
         at time: WallTime
     ) -> ServiceFailure? {
-        let place = self.place(of: key)
-        let bounds = Bounds(min: template.bounds.lowerBound, max: template.bounds.upperBound)
+        let position = self.targetIndex(of: key)
+        let bounds = CapacityBounds(min: template.bounds.lowerBound, max: template.bounds.upperBound)
         do throws(ServiceFailure) {
             var target =
-                if let place { self.targets[place] } else {
+                if let position { self.targets[position] } else {
                     try self.newTarget(key, bounds, at: time)
                 }
             target.bounds = template.bounds
@@ -145,18 +145,18 @@ extension AutoScaling {
             if let (name, settings) = template.policy,
                 former?.name != name || former?.settings != settings
             {
-                var policy = TrackingPolicy(
+                var policy = TargetTrackingPolicy(
                     name,
                     of: target,
                     in: self.region,
                     settings,
                     createdAt: time
                 )
-                try policy.watch(units, &self.ids, in: &watch, at: time)
-                former?.alarms.delete(in: &watch, at: time)
+                try policy.recreateAlarms(units, &self.ids, in: &cloudWatch, at: time)
+                former?.alarms.delete(in: &cloudWatch, at: time)
                 target.policy = policy
             }
-            if let place { self.targets[place] = target } else { self.targets.append(target) }
+            if let position { self.targets[position] = target } else { self.targets.append(target) }
             self.changes += 1
             return nil
         } catch {

@@ -2,7 +2,7 @@ import AWSProtocols
 public import JSON
 public import Primitives
 
-/// What outlives the process: all but cooldowns, in the shapes of the API and a few members more.
+/// Persists all state except cooldowns, using the API's shapes with a few extra members.
 extension AutoScaling {
     public var saved: JSONValue {
         let setups = self.setups.sorted { $0.key < $1.key }.map { table, setup -> JSONValue in
@@ -30,11 +30,11 @@ extension AutoScaling {
         return json
     }
 
-    /// Takes over what was saved, and leaves out what cannot be read; no action is made up for.
+    /// Restores saved state, skipping unreadable entries; missed scheduled actions do not run.
     public mutating func restore(_ saved: JSONValue, at time: WallTime) {
         for json in (saved["targets"]?.array ?? []).prefix(Self.targetsMax) {
-            guard let target = try? self.target(saved: json, at: time),
-                self.place(of: target.key) == nil
+            guard let target = try? self.decodeTarget(saved: json, at: time),
+                self.targetIndex(of: target.key) == nil
             else { continue }
             self.targets.append(target)
         }
@@ -45,12 +45,12 @@ extension AutoScaling {
             self.setups[table] = ScalingSetup(epoch: epoch, resources: json.texts("resources"))
         }
         for json in saved["activities"]?.array ?? [] {
-            guard let activity = Activity(saved: json, serial: self.ids.serial()) else { continue }
+            guard let activity = ScalingActivity(saved: json, serial: self.ids.nextSerial()) else { continue }
             self.activities.add(activity)
         }
     }
 
-    private mutating func target(saved json: JSONValue, at time: WallTime) throws(ServiceFailure)
+    private mutating func decodeTarget(saved json: JSONValue, at time: WallTime) throws(ServiceFailure)
         -> ScalableTarget
     {
         let input = ScalingInput(json)
@@ -58,15 +58,15 @@ extension AutoScaling {
         var target = ScalableTarget(
             key: try input.key(),
             id: try input.required("Id"),
-            serial: self.ids.serial(),
+            serial: self.ids.nextSerial(),
             createdAt: WallTime(saved: json["CreationTime"]?.real),
             bounds: bounds
         )
         target.hasNewBounds = try input.bool("HasNewBounds") ?? false
-        try target.suspended.take(try input.structure("SuspendedState"))
-        try target.tags.take(input)
+        try target.suspended.merge(try input.structure("SuspendedState"))
+        try target.tags.merge(input)
         if let saved = try input.structure("Policy") {
-            var policy = TrackingPolicy(
+            var policy = TargetTrackingPolicy(
                 try saved.required("PolicyName"),
                 of: target,
                 in: self.region,
@@ -80,10 +80,10 @@ extension AutoScaling {
             let action = try ScheduledAction(
                 ScalingInput(saved),
                 replacing: nil,
-                serial: self.ids.serial(),
+                serial: self.ids.nextSerial(),
                 createdAt: WallTime(saved: saved["CreationTime"]?.real),
                 now: time
-            ) { _ in saved["Zone"]?.string.flatMap { ZoneRule($0) } }
+            ) { _ in saved["Zone"]?.string.flatMap { TimeZoneRule($0) } }
             target.actions.append(action)
         }
         return target

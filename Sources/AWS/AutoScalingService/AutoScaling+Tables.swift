@@ -3,13 +3,13 @@ public import CloudWatchService
 public import JSON
 public import Primitives
 
-/// What auto scaling and DynamoDB tell each other.
+/// The exchange between auto scaling and DynamoDB.
 ///
-/// For one table the host does one thing at a time: it describes it, shows that, and makes the
-/// update that is wanted then. So no sight is older than an update that was answered before it.
+/// The host handles each table serially: it describes the table, reports the result and sends the
+/// next update. An observation is therefore never older than a previously acknowledged update.
 extension AutoScaling {
-    /// An update that waits is given up when the table's region has been silent for so long.
-    private static let patience = Nanoseconds.seconds(300)
+    /// How long a region may be unresponsive before a pending update fails.
+    private static let updateTimeout = Nanoseconds.seconds(300)
 
     /// The tables that have a target or an open activity, or are known as provisioned and global.
     public var tables: Set<String> {
@@ -17,41 +17,41 @@ extension AutoScaling {
             .union(self.setups.keys)
     }
 
-    /// Those on which something waits.
+    /// The tables that have new bounds or an open activity.
     public var busyTables: Set<String> {
         Set(self.targets.filter(\.hasNewBounds).map(\.key.table))
             .union(self.activities.open.map(\.key.table))
     }
 
-    /// Takes what DescribeTable says; nil when there is no such table.
-    public mutating func see(
+    /// Applies a DescribeTable result; nil means that the table does not exist.
+    public mutating func observeTable(
         _ table: String,
-        as sight: TableSight?,
-        _ watch: inout CloudWatch,
+        as observed: ObservedTableCapacity?,
+        _ cloudWatch: inout CloudWatch,
         at time: WallTime
     ) {
-        if let former = self.sights[table], former.id != sight?.id {
-            for place in self.targets.indices where self.targets[place].key.table == table {
-                self.targets[place].policy?.forgetLoad(before: time)
+        if let former = self.observedTables[table], former.id != observed?.id {
+            for position in self.targets.indices where self.targets[position].key.table == table {
+                self.targets[position].policy?.ignoreLoad(before: time)
             }
         }
-        self.sights[table] = sight
+        self.observedTables[table] = observed
         for activity in self.activities.open where activity.key.table == table {
-            self.follow(activity, &watch, at: time)
+            self.updateActivity(activity, &cloudWatch, at: time)
         }
-        for place in self.targets.indices where self.targets[place].key.table == table {
-            self.holdToBounds(place, at: time)
+        for position in self.targets.indices where self.targets[position].key.table == table {
+            self.enforceBounds(position, at: time)
         }
     }
 
-    private mutating func follow(_ activity: Activity, _ watch: inout CloudWatch, at time: WallTime)
+    private mutating func updateActivity(_ activity: ScalingActivity, _ cloudWatch: inout CloudWatch, at time: WallTime)
     {
         guard let change = activity.change else { return }
         guard let units = self.units(of: activity.key) else {
-            return self.fail(activity, self.obstacle(to: activity.key) ?? "", at: time)
+            return self.fail(activity, self.blocker(to: activity.key) ?? "", at: time)
         }
-        guard self.sights[activity.key.table]?.isActive == true else { return }
-        let done = "Successfully set \(Activity.goal(activity.key, change.to)). "
+        guard self.observedTables[activity.key.table]?.isActive == true else { return }
+        let done = "Successfully set \(ScalingActivity.describeGoal(activity.key, change.to)). "
         if units == change.to {
             let message = done + "Change successfully fulfilled by dynamodb."
             self.activities.end(activity, .successful, message, at: time)
@@ -59,27 +59,27 @@ extension AutoScaling {
             let message = done + "Found it was later changed to \(units)."
             self.activities.end(activity, .overridden, message, at: time)
         } else if units != change.from {
-            // It was worked out for another capacity: a step out might now be a step in.
+            // The change was computed for another capacity, so a scale-out might now be a scale-in.
             let message = "The capacity was changed to \(units) before this was tried."
             self.activities.end(activity, .overridden, message, at: time)
-            if !activity.isOfPolicy, let place = self.place(of: activity.key) {
-                self.targets[place].hasNewBounds = true
+            if !activity.isPolicyTriggered, let position = self.targetIndex(of: activity.key) {
+                self.targets[position].hasNewBounds = true
             }
         } else {
             return
         }
-        guard let place = self.place(of: activity.key) else { return }
-        if activity.isOfPolicy, units == change.to {
-            self.targets[place].policy?.scaled(by: change.to - change.from, at: time)
+        guard let position = self.targetIndex(of: activity.key) else { return }
+        if activity.isPolicyTriggered, units == change.to {
+            self.targets[position].policy?.recordScaling(by: change.to - change.from, at: time)
         }
-        self.rewatch(place, units, &watch, at: time)
+        self.updateAlarms(position, units, &cloudWatch, at: time)
     }
 
-    /// The region of a table has not answered since a time.
-    public mutating func miss(_ table: String, since: WallTime, at time: WallTime) {
+    /// Fails pending updates once the table's region has been unresponsive for too long.
+    public mutating func handleUnreachable(_ table: String, since: WallTime, at time: WallTime) {
         for activity in self.activities.open
         where activity.key.table == table && activity.status == .pending {
-            guard time.nanoseconds >= max(since, activity.startedAt).nanoseconds + Self.patience
+            guard time.nanoseconds >= max(since, activity.startedAt).nanoseconds + Self.updateTimeout
             else {
                 continue
             }
@@ -87,48 +87,48 @@ extension AutoScaling {
         }
     }
 
-    /// What is to be asked of a table as it was last seen; nothing while it is being changed.
-    public func update(of table: String) -> TableUpdate? {
-        guard let sight = self.sights[table], sight.isActive,
+    /// Returns the next update for a table, or nil while the table is being updated.
+    public func nextUpdate(of table: String) -> TableCapacityUpdate? {
+        guard let observed = self.observedTables[table], observed.isActive,
             let activity = self.activities.open.first(where: {
                 $0.key.table == table && $0.status == .pending
             }),
             let units = activity.change?.to,
-            var throughput = sight.throughput(of: activity.key.index)
+            var throughput = observed.throughput(of: activity.key.index)
         else { return nil }
-        if activity.key.isOfWrites { throughput.writes = units } else { throughput.reads = units }
-        return TableUpdate(
+        if activity.key.isWrite { throughput.writes = units } else { throughput.reads = units }
+        return TableCapacityUpdate(
             key: activity.key,
             throughput: throughput,
-            replica: activity.key.isOfWrites || sight.replicas.isEmpty ? nil : self.region,
+            replica: activity.key.isWrite || observed.replicas.isEmpty ? nil : self.region,
             activity: activity.id
         )
     }
 
-    /// DynamoDB has taken an update.
-    public mutating func accepted(_ update: TableUpdate) { self.activities.accept(update.activity) }
+    /// Records that DynamoDB accepted an update.
+    public mutating func handleAccepted(_ update: TableCapacityUpdate) { self.activities.markInProgress(update.activity) }
 
-    /// DynamoDB has refused an update, and would refuse it again.
-    public mutating func refused(_ update: TableUpdate, _ message: String, at time: WallTime) {
-        guard let activity = self.activities.open(update.key), activity.id == update.activity else {
+    /// Records that DynamoDB rejected an update with a non-retryable error.
+    public mutating func handleRejected(_ update: TableCapacityUpdate, _ message: String, at time: WallTime) {
+        guard let activity = self.activities.openActivity(for: update.key), activity.id == update.activity else {
             return
         }
         self.fail(activity, "Failed updating table: \(message)", at: time)
     }
 
-    private mutating func fail(_ activity: Activity, _ reason: String, at time: WallTime) {
-        let goal = Activity.goal(activity.key, activity.change?.to ?? 0)
+    private mutating func fail(_ activity: ScalingActivity, _ reason: String, at time: WallTime) {
+        let goal = ScalingActivity.describeGoal(activity.key, activity.change?.to ?? 0)
         self.activities.end(activity, .failed, "Failed to set \(goal). Reason: \(reason)", at: time)
     }
 
     // MARK: Global tables
 
-    /// The policies of a table and its indexes, as the nodes' `NoteAutoScaling` takes them.
-    public func notes(of table: String) -> [JSONValue] {
+    /// Returns the policies of a table and its indexes in the format of `NoteAutoScaling`.
+    public func policySummaries(of table: String) -> [JSONValue] {
         self.targets.compactMap { target in
             guard target.key.table == table, let policy = target.policy else { return nil }
             var note = policy.settings.options.adding([
-                "RegionName": .string(self.region), "IsOfWrites": .bool(target.key.isOfWrites),
+                "RegionName": .string(self.region), "IsOfWrites": .bool(target.key.isWrite),
                 "PolicyName": .string(policy.name),
                 "MinimumUnits": .integer(target.bounds.lowerBound),
                 "MaximumUnits": .integer(target.bounds.upperBound),

@@ -4,137 +4,139 @@ import HTTP
 import JSON
 public import Primitives
 
-/// What begins activities: alarms, schedules, and new bounds.
+/// Starts scaling activities in response to alarms, schedules and new bounds.
 extension AutoScaling {
-    /// Carries out the actions that are due, and does what the alarms ask for.
-    public mutating func advance(to time: WallTime, _ watch: inout CloudWatch) {
-        for place in self.targets.indices {
-            self.runActions(place, at: time)
-            self.track(place, &watch, at: time)
+    /// Runs the scheduled actions that are due and responds to alarms.
+    public mutating func advance(to time: WallTime, _ cloudWatch: inout CloudWatch) {
+        for index in self.targets.indices {
+            self.runActions(index, at: time)
+            self.evaluatePolicy(index, &cloudWatch, at: time)
         }
     }
 
-    private mutating func runActions(_ place: Int, at time: WallTime) {
+    private mutating func runActions(_ index: Int, at time: WallTime) {
         var due: [(second: Int, action: ScheduledAction)] = []
-        for slot in self.targets[place].actions.indices {
-            guard let second = self.targets[place].actions[slot].due(at: time) else { continue }
-            due.append((second, self.targets[place].actions[slot]))
+        for slot in self.targets[index].actions.indices {
+            guard let second = self.targets[index].actions[slot].pollDueTime(at: time) else { continue }
+            due.append((second, self.targets[index].actions[slot]))
         }
-        // What is missed while they are suspended is not made up for.
-        guard !self.targets[place].suspended.schedules else { return }
+        // Actions missed during a suspension do not run later.
+        guard !self.targets[index].suspended.schedules else { return }
         for (_, action) in due.sorted(by: { $0.second < $1.second }) {
             let goal = action.bounds.text
             let cause = "scheduled action name \(action.name) was triggered"
-            let activity = self.activity(
-                self.targets[place].key,
-                "Setting \(goal)",
-                cause,
+            let activity = self.makeActivity(
+                for: self.targets[index].key,
+                description: "Setting \(goal)",
+                cause: cause,
                 at: time
             )
-            guard let bounds = action.bounds.applied(to: self.targets[place].bounds) else {
+            guard let bounds = action.bounds.applied(to: self.targets[index].bounds) else {
                 let reason = ServiceFailure.invertedBounds.message
                 let message = "Failed to set \(goal). Reason: \(reason)"
                 self.activities.end(activity, .failed, message, at: time)
                 continue
             }
-            self.targets[place].bounds = bounds
-            self.targets[place].hasNewBounds = true
+            self.targets[index].bounds = bounds
+            self.targets[index].hasNewBounds = true
             self.activities.end(activity, .successful, "Successfully set \(goal)", at: time)
         }
     }
 
-    private mutating func track(_ place: Int, _ watch: inout CloudWatch, at time: WallTime) {
-        let target = self.targets[place]
+    private mutating func evaluatePolicy(_ index: Int, _ cloudWatch: inout CloudWatch, at time: WallTime) {
+        let target = self.targets[index]
         guard var policy = target.policy, !target.hasNewBounds,
-            let present = self.units(of: target.key), self.activities.open(target.key) == nil
+            let current = self.units(of: target.key), self.activities.openActivity(for: target.key) == nil
         else { return }
-        if policy.isOutdated(present, watch) {
-            return self.rewatch(place, present, &watch, at: time)
+        if policy.hasOutdatedAlarms(current, cloudWatch) {
+            return self.updateAlarms(index, current, &cloudWatch, at: time)
         }
         let decision = policy.decide(
-            present,
+            current,
             within: target.bounds,
             target.suspended,
-            watch,
+            cloudWatch,
             at: time
         )
-        self.targets[place].policy = policy
+        self.targets[index].policy = policy
         guard let decision else { return }
-        guard decision.units == present else {
-            return self.begin(
+        guard decision.units == current else {
+            return self.beginActivity(
                 target.key,
-                from: present,
+                from: current,
                 to: decision.units,
                 decision.cause,
                 at: time
             )
         }
         let what = "Attempting to scale due to alarm triggered"
-        var activity = self.activity(target.key, what, decision.cause, at: time)
+        var activity = self.makeActivity(for: target.key, description: what, cause: decision.cause, at: time)
         let (end, bound) =
-            decision.isOut ? ("Max", target.bounds.upperBound) : ("Min", target.bounds.lowerBound)
+            decision.isScaleOut ? ("Max", target.bounds.upperBound) : ("Min", target.bounds.lowerBound)
         activity.notScaled = [
             ["Code": .string("AlreadyAt\(end)Capacity"), "\(end)Capacity": .integer(bound)]
         ]
         self.activities.end(activity, .failed, nil, at: time)
     }
 
-    /// Makes the alarms of a policy fit a capacity.
-    mutating func rewatch(_ place: Int, _ units: Int, _ watch: inout CloudWatch, at time: WallTime)
+    /// Recreates a policy's alarms for a new capacity.
+    mutating func updateAlarms(_ index: Int, _ units: Int, _ cloudWatch: inout CloudWatch, at time: WallTime)
     {
-        guard var policy = self.targets[place].policy, policy.alarms.units != units else { return }
-        // Where CloudWatch has no room the old alarms stay, and one of them calls for this again.
-        guard (try? policy.watch(units, &self.ids, in: &watch, at: time)) != nil else { return }
-        self.targets[place].policy = policy
+        guard var policy = self.targets[index].policy, policy.alarms.units != units else { return }
+        // If CloudWatch is at its alarm limit, the old alarms stay, and one of them triggers a
+        // retry.
+        guard (try? policy.recreateAlarms(units, &self.ids, in: &cloudWatch, at: time)) != nil else { return }
+        self.targets[index].policy = policy
         self.changes += 1
     }
 
-    /// Moves the capacity into new bounds, once: what is set by hand later stays.
-    mutating func holdToBounds(_ place: Int, at time: WallTime) {
-        let target = self.targets[place]
+    /// Moves the capacity into new bounds once; later manual changes are left alone.
+    mutating func enforceBounds(_ index: Int, at time: WallTime) {
+        let target = self.targets[index]
         guard target.hasNewBounds else { return }
-        if let open = self.activities.open(target.key) {
-            // What is under way ends first; what still waits gives way if it no longer fits.
+        if let open = self.activities.openActivity(for: target.key) {
+            // An in-flight update finishes first. A pending one is overridden if it is out of
+            // bounds.
             guard open.status == .pending,
                 open.change.map({ target.bounds.contains($0.to) }) == false
             else { return }
             self.activities.end(open, .overridden, "The bounds were changed.", at: time)
         }
-        let present = self.units(of: target.key)
-        let fits = present.map { target.bounds.contains($0) }
+        let current = self.units(of: target.key)
+        let fits = current.map { target.bounds.contains($0) }
         // A table that is being updated shows its old units, and the new ones may not fit.
-        if fits == true, self.sights[target.key.table]?.isActive == false { return }
-        self.targets[place].hasNewBounds = false
+        if fits == true, self.observedTables[target.key.table]?.isActive == false { return }
+        self.targets[index].hasNewBounds = false
         self.changes += 1
-        guard let present, fits == false else { return }
-        let isLow = present < target.bounds.lowerBound
+        guard let current, fits == false else { return }
+        let isLow = current < target.bounds.lowerBound
         let units = isLow ? target.bounds.lowerBound : target.bounds.upperBound
         let cause = "\(isLow ? "minimum" : "maximum") capacity was set to \(units)"
-        self.begin(target.key, from: present, to: units, cause, at: time)
+        self.beginActivity(target.key, from: current, to: units, cause, at: time)
     }
 
-    private mutating func begin(
+    private mutating func beginActivity(
         _ key: ScalingKey,
         from: Int,
         to: Int,
         _ cause: String,
         at time: WallTime
     ) {
-        var activity = self.activity(key, "Setting \(Activity.goal(key, to)).", cause, at: time)
-        activity.change = Activity.Change(from: from, to: to)
+        var activity = self.makeActivity(for: key, description: "Setting \(ScalingActivity.describeGoal(key, to)).", cause: cause, at: time)
+        activity.change = ScalingActivity.Change(from: from, to: to)
         self.activities.add(activity)
     }
 
-    private mutating func activity(
-        _ key: ScalingKey,
-        _ description: String,
-        _ cause: String,
+    private mutating func makeActivity(
+        for key: ScalingKey,
+        description: String,
+        cause: String,
         at time: WallTime
-    ) -> Activity {
-        Activity(
+    ) -> ScalingActivity {
+        ScalingActivity(
             key: key,
             id: self.ids.uuid(),
-            serial: self.ids.serial(),
+            serial: self.ids.nextSerial(),
             description: description,
             cause: cause,
             startedAt: time

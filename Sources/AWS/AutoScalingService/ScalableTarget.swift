@@ -2,7 +2,7 @@ import AWSProtocols
 import JSON
 import Primitives
 
-/// A capacity that is registered for scaling, with all that scales it.
+/// A capacity that is registered for scaling, with its policy and scheduled actions.
 struct ScalableTarget: Sendable {
     /// `SuspendedState`.
     struct Suspension: Equatable, Sendable {
@@ -10,8 +10,8 @@ struct ScalableTarget: Sendable {
         var scalingOut = false
         var schedules = false
 
-        /// What is not named stays as it is.
-        mutating func take(_ input: ScalingInput?) throws(ServiceFailure) {
+        /// Updates the flags that are present in `input` and keeps the others.
+        mutating func merge(_ input: ScalingInput?) throws(ServiceFailure) {
             self.scalingIn = try input?.bool("DynamicScalingInSuspended") ?? self.scalingIn
             self.scalingOut = try input?.bool("DynamicScalingOutSuspended") ?? self.scalingOut
             self.schedules = try input?.bool("ScheduledScalingSuspended") ?? self.schedules
@@ -32,11 +32,11 @@ struct ScalableTarget: Sendable {
     let createdAt: WallTime
     var bounds: ClosedRange<Int>
     var suspended = Suspension()
-    var tags = Tags()
+    var tags = ScalableTargetTags()
     /// DynamoDB has one metric for each dimension, and so one policy.
-    var policy: TrackingPolicy?
+    var policy: TargetTrackingPolicy?
     var actions: [ScheduledAction] = []
-    /// The bounds were set, and the capacity has not been held against them since.
+    /// Whether the bounds have changed and still need to be enforced.
     var hasNewBounds = false
 
     static let role = "arn:aws:iam::\(OwnAccount.id)" + Self.rolePath
@@ -45,11 +45,11 @@ struct ScalableTarget: Sendable {
         + "AWSServiceRoleForApplicationAutoScaling_DynamoDBTable"
 
     /// Whether an ARN names the service-linked role, in any account.
-    static func isOwnRole(_ arn: String) -> Bool {
+    static func isServiceLinkedRole(_ arn: String) -> Bool {
         arn.hasPrefix("arn:") && arn.hasSuffix(Self.rolePath)
     }
 
-    /// What the ARNs of all targets of a region begin with.
+    /// Returns the ARN prefix shared by all targets in a region.
     static func arnPrefix(in region: String) -> String {
         "arn:aws:application-autoscaling:\(region):\(OwnAccount.id):scalable-target/0d26"
     }
@@ -58,7 +58,7 @@ struct ScalableTarget: Sendable {
         Self.arnPrefix(in: region) + self.id.filter { $0 != "-" }
     }
 
-    /// Of a `scalingPolicy` or a `scheduledAction`, up to the label of its name.
+    /// Returns the ARN of a `scalingPolicy` or `scheduledAction`, without the name suffix.
     func arn(of kind: String, in region: String) -> String {
         "arn:aws:autoscaling:\(region):\(OwnAccount.id):\(kind):\(self.id):resource/dynamodb/"
             + self.key.resource
@@ -75,13 +75,13 @@ struct ScalableTarget: Sendable {
 }
 
 /// The tags of a target.
-struct Tags: Sendable {
+struct ScalableTargetTags: Sendable {
     private(set) var json: JSONValue = [:]
 
     static let countMax = 50
 
-    /// Adds those of the member `Tags`, all or none.
-    mutating func take(_ input: ScalingInput) throws(ServiceFailure) {
+    /// Atomically adds the tags in the `Tags` member.
+    mutating func merge(_ input: ScalingInput) throws(ServiceFailure) {
         var tags = self.json
         for tag in try input.value("Tags", { $0.members }) ?? [] {
             try Self.check(key: tag.name)

@@ -1,16 +1,16 @@
 import AWSProtocols
 import JSON
 
-/// The members of a request, held to the types and lengths of the service's model.
+/// A request whose members are validated against the types and lengths of the service model.
 struct ScalingInput: ServiceInput {
     let json: JSONValue
 
     init(_ json: JSONValue) { self.json = json }
 
-    func refusal(of name: String, _ flaw: InputFlaw) -> ServiceFailure {
-        switch flaw {
-        case .absent: .absent(name)
-        case .isNot:
+    func rejection(of name: String, _ violation: InputViolation) -> ServiceFailure {
+        switch violation {
+        case .absent: .missingMember(name)
+        case .wrongType:
             ServiceFailure("SerializationException", "The value of \(name) has another type")
         case .length(let text, let rule): .constraint(text, name, rule)
         }
@@ -32,7 +32,7 @@ struct ScalingInput: ServiceInput {
     }
 
     func required(_ name: String, max: Int = 1_600) throws(ServiceFailure) -> String {
-        try self.need(name, try self.text(name, max: max))
+        try self.require(name, try self.text(name, max: max))
     }
 
     func texts(_ name: String, max: Int = 50) throws(ServiceFailure) -> [String] {
@@ -45,7 +45,7 @@ struct ScalingInput: ServiceInput {
         throw .constraint(shown, name, "have length less than or equal to \(max)")
     }
 
-    /// What the request is about.
+    /// Reads the resource and dimension that the request refers to.
     func key() throws(ServiceFailure) -> ScalingKey {
         for name in ["ServiceNamespace", "ResourceId", "ScalableDimension"] {
             _ = try self.required(name)
@@ -57,8 +57,8 @@ struct ScalingInput: ServiceInput {
     }
 
     /// `MinCapacity` and `MaxCapacity`.
-    func bounds() throws(ServiceFailure) -> Bounds {
-        let bounds = Bounds(
+    func bounds() throws(ServiceFailure) -> CapacityBounds {
+        let bounds = CapacityBounds(
             min: try self.integer("MinCapacity"),
             max: try self.integer("MaxCapacity")
         )
@@ -71,8 +71,8 @@ struct ScalingInput: ServiceInput {
     }
 }
 
-/// New bounds of a capacity; one that is nil stays as it is.
-struct Bounds: Equatable, Sendable {
+/// New capacity bounds; a nil bound is left unchanged.
+struct CapacityBounds: Equatable, Sendable {
     var min: Int?
     var max: Int?
 
@@ -89,7 +89,7 @@ struct Bounds: Equatable, Sendable {
             .compactMap { $0 }.joined(separator: " and ")
     }
 
-    /// Nil when the maximum would be below the minimum.
+    /// Returns the updated range, or nil if the maximum would be below the minimum.
     func applied(to range: ClosedRange<Int>) -> ClosedRange<Int>? {
         let (min, max) = (self.min ?? range.lowerBound, self.max ?? range.upperBound)
         return min <= max ? min...max : nil
@@ -105,5 +105,5 @@ extension ServiceFailure {
         "Maximum capacity cannot be less than minimum capacity"
     )
 
-    static func absent(_ name: String) -> ServiceFailure { .constraint(nil, name, "not be null") }
+    static func missingMember(_ name: String) -> ServiceFailure { .constraint(nil, name, "not be null") }
 }

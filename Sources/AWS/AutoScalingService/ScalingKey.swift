@@ -1,32 +1,32 @@
 public import JSON
 
-/// What can be scaled: the reads or the writes of a table or of one global index.
+/// Identifies the read or write capacity of a table or global index.
 public struct ScalingKey: Hashable, Sendable {
     public var table: String
     public var index: String?
-    public var isOfWrites: Bool
+    public var isWrite: Bool
 
-    public init(table: String, index: String? = nil, isOfWrites: Bool) {
+    public init(table: String, index: String? = nil, isWrite: Bool) {
         self.table = table
         self.index = index
-        self.isOfWrites = isOfWrites
+        self.isWrite = isWrite
     }
 
-    /// Nil when the two do not name the same kind of thing of DynamoDB.
+    /// Fails unless the resource and the dimension both refer to a table or both to an index.
     init?(resource: String, dimension: String) {
         let parts = resource.split(separator: "/", omittingEmptySubsequences: false)
         guard parts.count == 2 || parts.count == 4 else { return nil }
         self.init(
             table: String(parts[1]),
             index: parts.count == 4 ? String(parts[3]) : nil,
-            isOfWrites: dimension.hasSuffix(":WriteCapacityUnits")
+            isWrite: dimension.hasSuffix(":WriteCapacityUnits")
         )
         guard self.resource == resource, self.dimension == dimension,
             parts.allSatisfy({ !$0.isEmpty })
         else { return nil }
     }
 
-    /// As requests and answers have it.
+    /// Parses the key from a request or response.
     init?(_ json: JSONValue) {
         guard json["ServiceNamespace"]?.string == "dynamodb" else { return nil }
         self.init(
@@ -39,18 +39,18 @@ public struct ScalingKey: Hashable, Sendable {
     var resource: String { "table/\(self.table)" + (self.index.map { "/index/\($0)" } ?? "") }
 
     /// `Read` or `Write`.
-    var way: String { self.isOfWrites ? "Write" : "Read" }
+    var capacityKind: String { self.isWrite ? "Write" : "Read" }
 
     var dimension: String {
-        "dynamodb:\(self.index == nil ? "table" : "index"):\(self.way)CapacityUnits"
+        "dynamodb:\(self.index == nil ? "table" : "index"):\(self.capacityKind)CapacityUnits"
     }
 
-    var metricType: String { "DynamoDB\(self.way)CapacityUtilization" }
+    var metricType: String { "DynamoDB\(self.capacityKind)CapacityUtilization" }
 
     /// The name that DynamoDB gives a policy that has none.
     var defaultPolicyName: String { String("\(self.metricType):\(self.resource)".prefix(256)) }
 
-    /// The members by which requests and answers name it.
+    /// The members that identify the key in requests and responses.
     public var json: JSONValue {
         [
             "ServiceNamespace": "dynamodb", "ResourceId": .string(self.resource),

@@ -2,32 +2,32 @@ import AWSProtocols
 import JSON
 import Primitives
 
-/// A backup that a client has asked for, or that a deleted table has left.
+/// An on-demand backup, or the system backup of a deleted table.
 struct BackupRecord: Equatable, Sendable {
-    /// Also of the work that makes it.
+    /// The ID of the backup and of the task that creates it.
     let id: UInt64
     let region: String
     let name: String
-    let isOfSystem: Bool
-    /// As DescribeTable had it.
+    let isSystem: Bool
+    /// The source table's DescribeTable result.
     let table: JSONValue
-    /// `TimeToLiveDescription`, where one was on.
+    /// The `TimeToLiveDescription`, if TTL was enabled.
     var timeToLive: JSONValue?
-    /// What its copy holds: `moment`, `items`, `bytes`; nil while that is being made.
+    /// The copy's `moment`, `items` and `bytes`, or nil while the copy is being made.
     var copy: JSONValue?
 
     var tableName: String { self.table.text("TableName") }
-    var type: String { self.isOfSystem ? "SYSTEM" : "USER" }
+    var type: String { self.isSystem ? "SYSTEM" : "USER" }
 
     var arn: String {
-        let label = ARN.label(self.id, isOfSystem: self.isOfSystem)
-        return ARN.of("table/\(self.tableName)/backup/\(label)", in: self.region)
+        let label = ARN.label(self.id, isSystem: self.isSystem)
+        return ARN.make("table/\(self.tableName)/backup/\(label)", in: self.region)
     }
 
     var createdAt: WallTime { WallTime(nanoseconds: (self.id / 1_000) &* 1_000_000) }
 
     var expiresAt: WallTime? {
-        self.isOfSystem ? self.createdAt.after(BackupLimits.systemBackupLife) : nil
+        self.isSystem ? self.createdAt.after(BackupLimits.systemBackupRetention) : nil
     }
 
     func status(at now: WallTime, _ settings: BackupSettings) -> String {
@@ -49,20 +49,20 @@ struct BackupRecord: Equatable, Sendable {
 
     /// `BackupDescription`.
     func description(_ status: String) -> JSONValue {
-        let definition = TableDefinition(self.table)
-        var source = self.table.only("TableName TableId TableArn KeySchema OnDemandThroughput")
+        let definition = RestoredTableDefinition(self.table)
+        var source = self.table.selecting("TableName TableId TableArn KeySchema OnDemandThroughput")
         source["TableCreationDateTime"] = self.table["CreationDateTime"]
-        source["ProvisionedThroughput"] = TableDefinition.units(of: self.table)
+        source["ProvisionedThroughput"] = RestoredTableDefinition.provisionedThroughput(of: self.table)
         source["BillingMode"] = .string(definition.billingMode)
-        // Until the copy exists, these are the table's approximate figures.
+        // Until the copy exists, report the table's approximate size and item count.
         source["TableSizeBytes"] = self.copy?["bytes"] ?? self.table["TableSizeBytes"]
         source["ItemCount"] = self.copy?["items"] ?? self.table["ItemCount"]
         var features: JSONValue = [:]
-        if !self.isOfSystem {
-            features = self.table.only("SSEDescription")
+        if !self.isSystem {
+            features = self.table.selecting("SSEDescription")
             features["StreamDescription"] = self.table["StreamSpecification"]
             features["TimeToLiveDescription"] = self.timeToLive
-            for kind in TableDefinition.indexKinds where !definition.indexes(kind).isEmpty {
+            for kind in RestoredTableDefinition.indexKinds where !definition.indexes(kind).isEmpty {
                 features[kind + "Indexes"] = .array(definition.indexes(kind))
             }
         }
@@ -77,7 +77,7 @@ extension BackupRecord {
     var saved: JSONValue {
         [
             "id": .integer(self.id), "region": .string(self.region), "name": .string(self.name),
-            "isOfSystem": .bool(self.isOfSystem), "table": self.table,
+            "isOfSystem": .bool(self.isSystem), "table": self.table,
             "timeToLive": self.timeToLive ?? .null, "copy": self.copy ?? .null,
         ]
     }
@@ -88,10 +88,10 @@ extension BackupRecord {
             id: id,
             region: saved.text("region"),
             name: saved.text("name"),
-            isOfSystem: saved["isOfSystem"] == true,
+            isSystem: saved["isOfSystem"] == true,
             table: table,
-            timeToLive: saved.given("timeToLive"),
-            copy: saved.given("copy")
+            timeToLive: saved.nonNull("timeToLive"),
+            copy: saved.nonNull("copy")
         )
     }
 }

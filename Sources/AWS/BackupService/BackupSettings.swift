@@ -1,25 +1,26 @@
 public import Primitives
 
-/// What ``Backups`` knows of its cluster.
+/// The cluster configuration that ``Backups`` depends on.
 public struct BackupSettings: Equatable, Sendable {
-    /// The path of the vault.
-    public var vault: String
+    /// The path of the backup store.
+    public var backupStore: String
     public var regions: [String]
-    /// How long states that pass last at least.
+    /// The minimum duration of transient states such as CREATING.
     public var delay: Nanoseconds = 0
-    /// Of one archive.
+    /// The size limit of one archive.
     public var bytesMax: UInt64 = 4 << 30
-    /// What an incremental export spans at least.
+    /// The minimum period of an incremental export.
     public var exportPeriod = BackupLimits.exportPeriods.lowerBound
-    /// What is under a key that cannot be used is neither read nor restored.
-    public var keys = KeyBook()
+    /// The KMS key states; data under an unusable key can be neither read nor restored.
+    public var keys = KMSKeyStates()
 
-    public init(vault: String, regions: [String]) {
-        self.vault = vault
+    public init(backupStore: String, regions: [String]) {
+        self.backupStore = backupStore
         self.regions = regions
     }
 
-    /// Without a delay nothing waits, not even for a clock that was set back.
+    /// Returns whether the delay has elapsed; a zero delay always has, even if the clock moved
+    /// back.
     func hasDelayPassed(since time: WallTime, at now: WallTime) -> Bool {
         self.delay == 0 || now >= time.after(self.delay)
     }
@@ -32,52 +33,55 @@ public struct BackupSettings: Equatable, Sendable {
         "\(self.folder(of: region))/backups/\(id)"
     }
 
-    /// Within the vault, whatever a stranger's snapshot calls a region.
+    /// Returns a region's folder, which stays inside the store even for an untrusted region name.
     private func folder(of region: String) -> String {
-        self.vault + "/" + (PlainName.isOne(region) ? region : "_")
+        self.backupStore + "/" + (PlainName.isValid(region) ? region : "_")
     }
 }
 
-/// Every bound and every time.
+/// The limits and timeouts of the backup service.
 enum BackupLimits {
     static let day = Nanoseconds.seconds(86_400)
 
-    // The service's.
+    // DynamoDB's limits.
     static let recoveryDays: UInt64 = 35
-    static let systemBackupLife = 35 * Self.day
-    static let tokenLife = Nanoseconds.seconds(8 * 3_600)
-    static let workLife = 90 * Self.day
+    static let systemBackupRetention = 35 * Self.day
+    static let tokenLifetime = Nanoseconds.seconds(8 * 3_600)
+    static let taskRetention = 90 * Self.day
     static let exportPeriods = Nanoseconds.seconds(900)...Self.day
-    /// Under way in a region; of bulk operations for each tier.
+    /// The concurrency limits per region; the bulk operation limit applies per tier.
     static let restoresMax = 50
     static let importsMax = 50
     static let exportsMax = 300
     static let bulksMax = 5
 
-    // Atoll's.
-    /// The largest ID that is read from a file; as nanoseconds it must not overflow.
+    // Atoll's own limits follow. This is the largest ID accepted from a file, so that converting it
+    // to nanoseconds cannot overflow.
     static let idMax = UInt64.max / 2_000
-    /// The number of unidentified folders that a start lists.
+    /// The maximum number of unidentified folders that are listed at startup.
     static let unknownFoldersShownMax = 10
-    /// In a region.
+    /// The maximum number of on-demand backups per region.
     static let backupsMax = 1_000
-    /// Nobody can delete these, so the oldest of a region expire early.
+    /// The limit of system backups per region; users cannot delete them, so the oldest expire
+    /// early.
     static let systemBackupsMax = 100
-    /// Of each kind, of all regions.
-    static let endedWorksMax = 200
-    /// Of a request, which is kept to be described.
+    /// The number of finished tasks retained per kind, across all regions.
+    static let endedTasksMax = 200
+    /// The size limit of a request, which is stored for Describe operations.
     static let requestBytesMax = 256 << 10
-    /// At once: restores, exports, imports and bulk operations; as many backups; as many jobs
-    /// that look after archives.
+    /// The limit on concurrent jobs in each class.
+    ///
+    /// Restores, exports, imports and bulk operations share a class. Backups and archive
+    /// maintenance are counted separately.
     static let jobsMax = 4
-    /// So often a job may fail for reasons that pass.
+    /// The maximum number of transient failures of a job.
     static let failuresMax = 5
-    /// How long an answer waits for a copy.
-    static let patience = Nanoseconds.seconds(8)
-    /// Before what was not answered is asked again; a little less than the host's tick.
-    static let pause = Nanoseconds.milliseconds(900)
-    /// Between two jobs that drop what is too old of an archive.
-    static let tendInterval = Nanoseconds.seconds(60)
-    /// So long a table may lack its archive before it is given another.
-    static let lossPatience = Nanoseconds.seconds(10)
+    /// How long a response waits for a copy.
+    static let responseTimeout = Nanoseconds.seconds(8)
+    /// The delay before a retry, slightly shorter than the host's tick.
+    static let retryDelay = Nanoseconds.milliseconds(900)
+    /// The interval between jobs that prune an archive.
+    static let pruneInterval = Nanoseconds.seconds(60)
+    /// How long a table's archive may be missing before it is replaced.
+    static let lostArchiveTimeout = Nanoseconds.seconds(10)
 }

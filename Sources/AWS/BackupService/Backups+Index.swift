@@ -1,8 +1,8 @@
 public import JSON
 import Primitives
 
-/// A folder that the host found in the vault when it started.
-public struct VaultEntry: Sendable {
+/// A folder that the host found in the backup store at startup.
+public struct BackupStoreEntry: Sendable {
     /// The kind of folder; the raw value names its parent directory.
     public enum Kind: String, CaseIterable, Sendable {
         case archives, backups
@@ -11,7 +11,7 @@ public struct VaultEntry: Sendable {
     let kind: Kind
     let id: UInt64
     let region: String
-    /// The last ``Chore/record(_:folder:)`` of the folder; nil if it is missing or unreadable.
+    /// The folder's last ``BackupEffect/writeRecord(_:folder:)``, or nil if missing or unreadable.
     let record: JSONValue?
 
     /// Describes a folder and the record that it holds.
@@ -31,10 +31,10 @@ extension Backups {
     static let discarded: JSONValue = ["isDiscarded": true]
 
     /// Adds the folders that the index lacks, and returns warnings for the user.
-    public mutating func reconcile(with entries: [VaultEntry]) -> [String] {
+    public mutating func reconcile(with entries: [BackupStoreEntry]) -> [String] {
         var recovered = 0
         var unknown: [String] = []
-        // Of two archives of one table, the newer one continues.
+        // If a table has two archives, the newer one continues.
         for entry in entries.sorted(by: { $0.id > $1.id }) where !self.isIndexed(entry) {
             if entry.kind == .archives, entry.record == Self.discarded {
                 self.discard(entry)
@@ -64,30 +64,30 @@ extension Backups {
         return warnings
     }
 
-    private func folder(of entry: VaultEntry) -> String {
+    private func folder(of entry: BackupStoreEntry) -> String {
         switch entry.kind {
         case .archives: self.settings.folder(archive: entry.id, in: entry.region)
         case .backups: self.settings.folder(backup: entry.id, in: entry.region)
         }
     }
 
-    private func isIndexed(_ entry: VaultEntry) -> Bool {
+    private func isIndexed(_ entry: BackupStoreEntry) -> Bool {
         switch entry.kind {
         case .archives: self.archives[entry.id] != nil
         case .backups: self.backups.contains { $0.id == entry.id }
         }
     }
 
-    private mutating func discard(_ entry: VaultEntry) {
+    private mutating func discard(_ entry: BackupStoreEntry) {
         if self.settings.regions.contains(entry.region) {
-            self.archives.found(entry.id, in: entry.region)
+            self.archives.discardOrphan(entry.id, in: entry.region)
         } else {
-            self.chores.append(.remove(self.folder(of: entry)))
+            self.effects.append(.removeFolder(self.folder(of: entry)))
         }
     }
 
     /// Adds a folder's record to the index, unless it is invalid or describes another folder.
-    private mutating func recover(_ entry: VaultEntry) -> Bool {
+    private mutating func recover(_ entry: BackupStoreEntry) -> Bool {
         guard let saved = entry.record, saved["id"]?.uint64 == entry.id,
             entry.id <= BackupLimits.idMax, saved.text("region") == entry.region
         else { return false }
@@ -99,19 +99,19 @@ extension Backups {
         return true
     }
 
-    /// Requests the records that have changed; after a start, all of them.
+    /// Emits a write for each changed record, or for all records after startup.
     mutating func updateRecords() {
         var current: [String: JSONValue] = [:]
         func update(_ record: JSONValue, in folder: String) {
             current[folder] = record
             if self.records?[folder] != record {
-                self.chores.append(.record(record, folder: folder))
+                self.effects.append(.writeRecord(record, folder: folder))
             }
         }
         for var archive in self.archives.records where archive.isContinuous {
             guard let since = archive.since else { continue }
             // The next job measures the window again.
-            archive.survey = ["earliest": .nanoseconds(since)]
+            archive.inspection = ["earliest": .nanoseconds(since)]
             update(archive.saved, in: self.settings.folder(archive: archive.id, in: archive.region))
         }
         for backup in self.backups where backup.copy != nil {

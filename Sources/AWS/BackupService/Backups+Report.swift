@@ -1,9 +1,9 @@
 public import JSON
 public import Primitives
 
-/// What the service's API cannot tell.
+/// Status details that DynamoDB's API does not expose.
 extension Backups {
-    /// The windows, backups and jobs of a table and a region, or of all; the oldest first.
+    /// Lists PITR windows, backups and jobs, oldest first, optionally filtered by table and region.
     public func report(table: String?, region: String?, at now: WallTime) -> JSONValue {
         func list(_ entries: [JSONValue]) -> JSONValue {
             .array(
@@ -15,28 +15,28 @@ extension Backups {
         }
         let windows = self.archives.records.filter(\.isContinuous)
         return [
-            "vault": .string(self.settings.vault), "limitBytes": .integer(self.settings.bytesMax),
-            "windows": list(windows.map { self.entry($0, at: now) }),
-            "backups": list(self.backups.map { self.entry($0, at: now) }),
-            "jobs": list(self.works.all.map { self.entry($0) }),
+            "vault": .string(self.settings.backupStore), "limitBytes": .integer(self.settings.bytesMax),
+            "windows": list(windows.map { self.reportEntry($0, at: now) }),
+            "backups": list(self.backups.map { self.reportEntry($0, at: now) }),
+            "jobs": list(self.tasks.all.map { self.reportEntry($0) }),
         ]
     }
 
-    private func entry(_ record: ArchiveRecord, at now: WallTime) -> JSONValue {
+    private func reportEntry(_ record: ArchiveRecord, at now: WallTime) -> JSONValue {
         let window = record.window(at: now)
         let entry: JSONValue = [
             "region": .string(record.region), "table": .string(record.name),
             "tableId": .string(record.tableID), "days": .count(record.days),
             "earliestNs": .nanoseconds(window?.lowerBound),
             "latestNs": .nanoseconds(window?.upperBound),
-            "trouble": .text(self.archives.trouble(of: record)),
+            "trouble": .text(self.archives.lastError(of: record)),
             "folder": .string(self.settings.folder(archive: record.id, in: record.region)),
         ]
-        return entry.adding(record.survey.only("bytes copies limitedBy"))
+        return entry.adding(record.inspection.selecting("bytes copies limitedBy"))
             .adding(["bytes": .null, "copies": .null, "limitedBy": .null])
     }
 
-    private func entry(_ backup: BackupRecord, at now: WallTime) -> JSONValue {
+    private func reportEntry(_ backup: BackupRecord, at now: WallTime) -> JSONValue {
         let copy = backup.copy ?? [:]
         return [
             "region": .string(backup.region), "table": .string(backup.tableName),
@@ -49,22 +49,22 @@ extension Backups {
         ]
     }
 
-    private func entry(_ work: Work) -> JSONValue {
+    private func reportEntry(_ task: BackupTask) -> JSONValue {
         let status =
-            if !work.isEnded {
-                self.works.isRunning(work.id) ? "running" : "waiting"
+            if !task.isEnded {
+                self.tasks.isRunning(task.id) ? "running" : "waiting"
             } else {
-                work.isCancelled ? "cancelled" : work.reason == nil ? "done" : "failed"
+                task.isCancelled ? "cancelled" : task.failureReason == nil ? "done" : "failed"
             }
-        let moment = work.result?["moment"] ?? work.order["source"]?["moment"]
+        let time = task.result?["moment"] ?? task.spec["source"]?["moment"]
         return [
-            "id": .string(String(work.id)), "kind": .string(work.kind.rawValue),
-            "region": .string(work.region), "table": .string(work.table), "arn": .string(work.arn),
-            "source": .text(work.origin), "status": .string(status),
-            "attempts": .integer(work.attempts), "startedNs": .nanoseconds(work.startedAt),
-            "endedNs": .nanoseconds(work.endedAt), "momentNs": .nanoseconds(moment?.time),
-            "progress": self.works.progress(of: work.id) ?? .null, "result": work.result ?? .null,
-            "failure": work.reason ?? .null,
+            "id": .string(String(task.id)), "kind": .string(task.kind.rawValue),
+            "region": .string(task.region), "table": .string(task.table), "arn": .string(task.arn),
+            "source": .text(task.origin), "status": .string(status),
+            "attempts": .integer(task.attempts), "startedNs": .nanoseconds(task.startedAt),
+            "endedNs": .nanoseconds(task.endedAt), "momentNs": .nanoseconds(time?.time),
+            "progress": self.tasks.progress(of: task.id) ?? .null, "result": task.result ?? .null,
+            "failure": task.failureReason ?? .null,
         ]
     }
 }

@@ -1,65 +1,65 @@
 public import JSON
 public import Primitives
 
-/// The backups, continuous backups, restores, exports, imports and bulk puts of all regions.
+/// Manages the backups, PITR, restores, exports, imports and bulk puts of all regions.
 ///
-/// It reads no clock and asks nobody: time is an argument, and what is to be done comes out as
-/// chores. Its host saves it before it begins any of them but removals and records.
+/// It performs no I/O: time is an argument, and actions are returned as effects. The host saves the
+/// state before it executes any effect other than folder removals and record writes.
 public struct Backups: Sendable {
     public var settings: BackupSettings
-    var archives: ArchiveKeeper
-    var works: WorkQueue
-    /// The oldest first.
+    var archives: ArchiveManager
+    var tasks: BackupTaskQueue
+    /// The backups, oldest first.
     var backups: [BackupRecord]
-    var chores: [Chore] = []
+    var effects: [BackupEffect] = []
     var lastID: UInt64
-    /// The records that the host has stored in the vault, by folder; nil before the first ones.
+    /// The records written to the backup store, by folder, or nil before the first write.
     var records: [String: JSONValue]?
-    /// What was last handed out to be saved.
-    private var kept: ([ArchiveRecord], [Work], [BackupRecord])
+    /// The state that was last returned for saving.
+    private var lastSaved: ([ArchiveRecord], [BackupTask], [BackupRecord])
 
     public init(_ settings: BackupSettings, saved: JSONValue? = nil) {
         let unknown = saved == nil ? [] : settings.regions
         let saved = saved ?? [:]
         self.settings = settings
-        self.archives = ArchiveKeeper(
+        self.archives = ArchiveManager(
             saved.elements("archives").compactMap(ArchiveRecord.init),
             unknown: unknown
         )
-        self.works = WorkQueue(saved.elements("works").compactMap(Work.init))
+        self.tasks = BackupTaskQueue(saved.elements("works").compactMap(BackupTask.init))
         self.backups = saved.elements("backups").compactMap(BackupRecord.init)
         self.lastID = min(saved["lastId"]?.uint64 ?? 0, BackupLimits.idMax)
-        self.kept = (self.archives.records, self.works.all, self.backups)
+        self.lastSaved = (self.archives.records, self.tasks.all, self.backups)
     }
 
-    /// All that must outlast the host, if any of it has changed since the last call.
-    public mutating func takeUnsaved() -> JSONValue? {
-        let current = (self.archives.records, self.works.all, self.backups)
-        guard current != self.kept else { return nil }
-        self.kept = current
+    /// Returns the persistent state if it has changed since the last call.
+    public mutating func snapshotIfChanged() -> JSONValue? {
+        let current = (self.archives.records, self.tasks.all, self.backups)
+        guard current != self.lastSaved else { return nil }
+        self.lastSaved = current
         return [
             "lastId": .integer(self.lastID), "archives": .array(current.0.map(\.saved)),
             "works": .array(current.1.map(\.saved)), "backups": .array(current.2.map(\.saved)),
         ]
     }
 
-    /// Microseconds since 1970, never the same twice.
+    /// Returns a unique ID based on microseconds since 1970.
     mutating func newID(at now: WallTime) -> UInt64 {
         self.lastID = max(self.lastID + 1, now.nanoseconds / 1_000)
         return self.lastID
     }
 
-    /// Takes a client's call as far as it gets.
-    public mutating func step(_ call: inout BackupCall, at now: WallTime) -> CallStep {
-        do throws(CallStep) {
-            try call.check()
-            return .reply(status: 200, try self.answer(&call, at: now))
+    /// Runs a client's call until it completes or has to wait.
+    public mutating func step(_ call: inout BackupCall, at now: WallTime) -> BackupCallStep {
+        do throws(BackupCallStep) {
+            try call.validateOnNode()
+            return .reply(status: 200, try self.execute(&call, at: now))
         } catch {
             return error
         }
     }
 
-    private mutating func answer(_ call: inout BackupCall, at now: WallTime) throws(CallStep)
+    private mutating func execute(_ call: inout BackupCall, at now: WallTime) throws(BackupCallStep)
         -> JSONValue
     {
         switch call.operation {
@@ -82,68 +82,68 @@ public struct Backups: Sendable {
         case "ListBulkOperations": try self.listBulks(call)
         case "CancelBulkOperation": try self.cancelBulk(call)
         default:
-            throw .refusal(
+            throw .rejection(
                 "UnknownOperationException",
                 "\(call.operation) is not a backup operation"
             )
         }
     }
 
-    // MARK: Chores
+    // MARK: Effects
 
-    /// What is to be done now; to be asked after anything else, and once a second.
-    public mutating func advance(to now: WallTime) -> [Chore] {
+    /// Returns the effects to execute now; call it after every other operation and once a second.
+    public mutating func advance(to now: WallTime) -> [BackupEffect] {
         for record in self.archives.records
         where !record.isEnded && !self.settings.regions.contains(record.region) {
-            self.act(on: .deleted(record.id), in: record.region, at: now)
+            self.handleFinding(.deleted(record.id), in: record.region, at: now)
         }
-        self.works.advance(to: now, self.archives, self.settings, into: &self.chores)
-        for work in self.works.takeEnded() { self.conclude(work) }
+        self.tasks.advance(to: now, self.archives, self.settings, into: &self.effects)
+        for task in self.tasks.drainEnded() { self.handleTaskEnded(task) }
         self.archives.advance(
             to: now,
-            needed: Set(self.works.open.compactMap(\.archive)),
-            copied: self.works.copied,
+            needed: Set(self.tasks.open.compactMap(\.archive)),
+            copied: self.tasks.archivesBeingCopied,
             self.settings,
-            into: &self.chores
+            into: &self.effects
         )
-        self.expire(at: now)
-        let hasChanged = self.archives.records != self.kept.0 || self.backups != self.kept.2
+        self.expireSystemBackups(at: now)
+        let hasChanged = self.archives.records != self.lastSaved.0 || self.backups != self.lastSaved.2
         if hasChanged || self.records == nil { self.updateRecords() }
-        defer { self.chores = [] }
-        return self.chores
+        defer { self.effects = [] }
+        return self.effects
     }
 
-    /// Takes what came of a question or a job.
-    public mutating func finish(_ ticket: Ticket, with outcome: JSONValue?, at now: WallTime) {
-        switch ticket {
-        case .work(let id):
-            self.works.finish(id, outcome, at: now)
-            for work in self.works.takeEnded() { self.conclude(work) }
+    /// Handles the outcome of a node request or a job.
+    public mutating func finish(_ owner: BackupEffectOwner, with outcome: JSONValue?, at now: WallTime) {
+        switch owner {
+        case .task(let id):
+            self.tasks.finish(id, outcome, at: now)
+            for task in self.tasks.drainEnded() { self.handleTaskEnded(task) }
         case .archive(let id):
-            if let news = self.archives.finish(id, outcome, at: now) {
-                self.chores.append(.note(news))
+            if let message = self.archives.finishJob(id, outcome, at: now) {
+                self.effects.append(.logEvent(message))
             }
         case .region(let region):
-            for finding in self.archives.hear(outcome, in: region, at: now) {
-                self.act(on: finding, in: region, at: now)
+            for finding in self.archives.handleResponse(outcome, in: region, at: now) {
+                self.handleFinding(finding, in: region, at: now)
             }
         }
     }
 
-    /// Takes the latest that a job has said of how far it is.
-    public mutating func hear(progress: JSONValue, of ticket: Ticket) {
-        if case .work(let id) = ticket { self.works.hear(progress: progress, of: id) }
+    /// Records a job's latest progress report.
+    public mutating func update(progress: JSONValue, of owner: BackupEffectOwner) {
+        if case .task(let id) = owner { self.tasks.update(progress: progress, of: id) }
     }
 
-    private mutating func act(
-        on finding: ArchiveOrders.Finding,
+    private mutating func handleFinding(
+        _ finding: ArchiveReconciler.Finding,
         in region: String,
         at now: WallTime
     ) {
         switch finding {
         case .described: return
         case .abandoned(let id):
-            self.chores.append(.remove(self.settings.folder(archive: id, in: region)))
+            self.effects.append(.removeFolder(self.settings.folder(archive: id, in: region)))
         case .deleted(let id):
             guard let record = self.archives[id] else { return }
             self.archives.end(id)
@@ -152,62 +152,62 @@ public struct Backups: Sendable {
                 id: self.newID(at: now),
                 region: region,
                 name: record.name + "$DeletedTableBackup",
-                isOfSystem: true,
+                isSystem: true,
                 table: record.table
             )
-            self.begin(backup, of: id)
+            self.startBackupTask(backup, of: id)
         case .lost(let id):
             guard let record = self.archives[id] else { return }
             self.archives.end(id)
             guard let days = record.days else { return }
             let fresh = self.newID(at: now)
             let next = self.archives.open(for: record.table, in: region, or: fresh)
-            self.archives.keep(next, days: days, at: now)
-            let news = "\(region) has lost track of the continuous backups of \(record.name)"
-            self.chores.append(.note(news + ": the PITR window restarts"))
+            self.archives.setRetention(next, days: days, at: now)
+            let message = "\(region) has lost track of the continuous backups of \(record.name)"
+            self.effects.append(.logEvent(message + ": the PITR window restarts"))
         }
     }
 
-    mutating func begin(_ backup: BackupRecord, of archive: UInt64) {
-        var work = Work(
+    mutating func startBackupTask(_ backup: BackupRecord, of archive: UInt64) {
+        var task = BackupTask(
             id: backup.id,
             kind: .backup,
             region: backup.region,
             table: backup.tableName,
             arn: backup.arn
         )
-        work.archive = archive
-        if backup.isOfSystem { work.order["isOfDeleted"] = true }
+        task.archive = archive
+        if backup.isSystem { task.spec["isOfDeleted"] = true }
         self.backups.append(backup)
-        self.works.add(work)
+        self.tasks.add(task)
     }
 
-    private mutating func conclude(_ work: Work) {
-        self.chores.append(.note(work.news))
-        guard let place = self.backups.firstIndex(where: { $0.id == work.id }) else { return }
-        guard work.failure == nil else { return self.remove(self.backups[place]) }
-        self.backups[place].copy = work.result
+    private mutating func handleTaskEnded(_ task: BackupTask) {
+        self.effects.append(.logEvent(task.eventMessage))
+        guard let index = self.backups.firstIndex(where: { $0.id == task.id }) else { return }
+        guard task.failure == nil else { return self.remove(self.backups[index]) }
+        self.backups[index].copy = task.result
     }
 
     mutating func remove(_ backup: BackupRecord) {
         self.backups.removeAll { $0.id == backup.id }
-        self.chores.append(.remove(self.settings.folder(backup: backup.id, in: backup.region)))
+        self.effects.append(.removeFolder(self.settings.folder(backup: backup.id, in: backup.region)))
     }
 
-    private mutating func expire(at now: WallTime) {
+    private mutating func expireSystemBackups(at now: WallTime) {
         var counts: [String: Int] = [:]
         for backup in self.backups.reversed() where backup.copy != nil {
             guard let end = backup.expiresAt else { continue }
             counts[backup.region, default: 0] += 1
             let isSurplus = counts[backup.region, default: 0] > BackupLimits.systemBackupsMax
-            guard end <= now || isSurplus, self.restore(from: backup) == nil else { continue }
+            guard end <= now || isSurplus, self.activeRestore(from: backup) == nil else { continue }
             self.remove(backup)
-            self.chores.append(.note("\(backup.name) in \(backup.region) has expired"))
+            self.effects.append(.logEvent("\(backup.name) in \(backup.region) has expired"))
         }
     }
 
-    /// The restore that reads a backup now.
-    func restore(from backup: BackupRecord) -> Work? {
-        self.works.open.first { $0.backup == backup.id }
+    /// Returns the unfinished restore that reads a backup, if any.
+    func activeRestore(from backup: BackupRecord) -> BackupTask? {
+        self.tasks.open.first { $0.backup == backup.id }
     }
 }

@@ -6,80 +6,80 @@ public import Primitives
 public struct CloudWatch: Sendable {
     public let region: String
     var store = MetricStore()
-    var board: AlarmBoard
-    /// The second at which silent metrics were last forgotten.
+    var registry: AlarmRegistry
+    /// The second at which idle metrics were last evicted.
     private var sweptAt = 0
 
     public init(region: String) {
         self.region = region
-        self.board = AlarmBoard(region: region)
+        self.registry = AlarmRegistry(region: region)
     }
 
     // MARK: Metrics
 
-    /// What their samples take of memory, roughly.
+    /// The approximate memory use of all samples.
     public var metricBytes: Int { self.store.bytes }
 
     public mutating func record(
-        _ tally: Tally,
+        _ samples: StatisticSet,
         of metric: Metric,
         unit: String = "None",
         at time: WallTime
     ) {
-        self.store.record(tally, of: metric, unit: unit, at: time.epochSecond)
+        self.store.record(samples, of: metric, unit: unit, at: time.epochSecond)
     }
 
     // MARK: Alarms
 
-    /// Makes an alarm, or defines it anew; it is first evaluated when its next period has ended.
+    /// Creates or updates an alarm, which is first evaluated at the end of its next period.
     public mutating func put(_ alarm: AlarmDefinition, at time: WallTime) throws(ServiceFailure) {
-        try self.board.put(alarm, tags: [:], at: time)
+        try self.registry.put(alarm, tags: [:], at: time)
     }
 
     public mutating func deleteAlarms(_ names: [String], at time: WallTime) {
-        self.board.delete(names, at: time)
+        self.registry.delete(names, at: time)
     }
 
     /// Sorted by name.
-    public var alarms: [Alarm] { self.board.all }
+    public var alarms: [Alarm] { self.registry.all }
 
-    public func alarm(named name: String) -> Alarm? { self.board[name] }
+    public func alarm(named name: String) -> Alarm? { self.registry[name] }
 
-    public func alarm(arn: String) -> Alarm? { self.board.alarm(arn: arn) }
+    public func alarm(arn: String) -> Alarm? { self.registry.alarm(arn: arn) }
 
-    public func arn(ofAlarm name: String) -> String { self.board.arn(of: name) }
+    public func arn(ofAlarm name: String) -> String { self.registry.arn(of: name) }
 
-    /// Evaluates the alarms that are due, and tells all changes of state since the last time.
+    /// Evaluates the alarms that are due and returns all unreported state changes.
     ///
-    /// A period counts as over `lag` seconds after its end, when its last samples have come in.
+    /// A period is complete `lag` seconds after its end, when its last samples have arrived.
     public mutating func advance(to time: WallTime, lag: Int = 0) -> [AlarmChange] {
         if time.epochSecond >= self.sweptAt + 3_600 {
             self.sweptAt = time.epochSecond
-            self.store.forget(silentSince: time.epochSecond - MonitoringLimits.retention)
+            self.store.evict(idleSince: time.epochSecond - MonitoringLimits.retention)
         }
-        self.board.evaluate(self.store, until: time.epochSecond - lag, at: time)
-        return self.takeChanges()
+        self.registry.evaluate(self.store, until: time.epochSecond - lag, at: time)
+        return self.drainChanges()
     }
 
-    /// The changes of state that nobody has been told of, without evaluating anything.
-    public mutating func takeChanges() -> [AlarmChange] { self.board.takeChanges() }
+    /// Returns the unreported state changes without evaluating any alarm.
+    public mutating func drainChanges() -> [AlarmChange] { self.registry.drainChanges() }
 
-    /// Enters into an alarm's history what became of one of its actions.
-    public mutating func noteAction(
+    /// Records the outcome of an action in an alarm's history.
+    public mutating func recordAction(
         _ action: String,
         of alarm: String,
         failure: String?,
         at time: WallTime
     ) {
-        self.board.noteAction(action, of: alarm, failure: failure, at: time)
+        self.registry.recordAction(action, of: alarm, failure: failure, at: time)
     }
 
-    // MARK: What outlasts a process
+    // MARK: Persistence
 
-    /// Rises whenever ``definitions`` change.
-    public var revision: Int { self.board.revision }
+    /// A counter that increases whenever ``definitions`` changes.
+    public var revision: Int { self.registry.revision }
 
-    /// All alarms with their tags, each as the input that would make it.
+    /// The API inputs that would recreate all alarms and their tags.
     public var definitions: JSONValue {
         .array(
             self.alarms.map { alarm in
@@ -90,16 +90,16 @@ public struct CloudWatch: Sendable {
         )
     }
 
-    /// Makes the alarms of ``definitions`` again; their states begin anew, as the metrics do.
+    /// Recreates the alarms in ``definitions``; neither states nor metrics are restored.
     ///
-    /// - Returns: why some could not be made.
+    /// - Returns: An error message for each alarm that could not be created.
     public mutating func restore(_ definitions: JSONValue, at time: WallTime) -> [String] {
         var failures: [String] = []
         for json in definitions.array ?? [] {
             do throws(ServiceFailure) {
-                let input = Input(json)
+                let input = CloudWatchInput(json)
                 let alarm = try AlarmDefinition(input, isComposite: input.has("AlarmRule"))
-                try self.board.put(alarm, tags: try input.tags(), at: time)
+                try self.registry.put(alarm, tags: try input.tags(), at: time)
             } catch {
                 failures.append(error.message)
             }

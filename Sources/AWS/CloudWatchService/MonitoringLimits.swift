@@ -1,35 +1,35 @@
-/// Every bound of one region's CloudWatch.
+/// The limits of one region's CloudWatch.
 enum MonitoringLimits {
-    /// Beyond either, the metrics that were written longest ago are forgotten.
+    /// The count and size limits above which the least recently written metrics are evicted.
     static let metricsMax = 20_000
     static let storeBytesMax = 128 << 20
-    /// Of a metric, so many seconds, minutes and hours that have data are kept.
+    /// The numbers of nonempty seconds, minutes and hours retained per metric.
     static let secondsKept = 900
     static let minutesKept = 1_500
     static let hoursKept = 360
-    /// A metric that was not written for so many seconds is forgotten.
+    /// The number of seconds without a write after which a metric is evicted.
     static let retention = 15 * 86_400
-    /// Distinct values of a tally; beyond them neighbours are rounded to one.
+    /// The number of distinct values in a sample set above which neighboring values are merged.
     static let binsMax = 256
 
     static let alarmsMax = 5_000
     static let historyItemsMax = 10_000
     static let tagsMax = 50
-    /// Periods that an alarm looks back beyond its own, to make up for missing ones.
+    /// The extra periods that an alarm reads to compensate for missing data.
     static let sparePeriods = 2
-    /// A state that was set by hand lasts so many seconds at least.
+    /// The minimum duration of a manually set alarm state.
     static let forcedStateSeconds = 10
 
-    /// Of the account; they fit on one page of a list.
+    /// The account's dashboard limit, which fits on one page of a listing.
     static let dashboardsMax = 1_000
     static let dashboardBytesMax = 4 << 20
 
-    /// Parentheses and calls within each other, in an expression or a rule.
+    /// The maximum nesting depth of an expression or rule.
     static let nestingMax = 32
-    /// Datapoints that the queries of one request or alarm may read and work out.
-    static let workedDatapointsMax = 1_000_000
-    /// So many distinct values of a percentile count as one datapoint of that work.
-    static let binsADatapoint = 16
-    /// Time series in the answer to one request.
+    /// The number of data points that one request or alarm may read and compute.
+    static let datapointBudget = 1_000_000
+    /// The number of percentile bins that cost one data point of the budget.
+    static let binsPerDatapoint = 16
+    /// The maximum number of time series in one response.
     static let resultsMax = 5_000
 }

@@ -1,12 +1,11 @@
-/// A question to a name server, as RFC 1035 §4.1 has it on the wire.
+/// A DNS query in the wire format of RFC 1035 §4.1.
 ///
-/// What follows the question, such as an option of EDNS, is not read: RFC 6891 §7 lets a server
-/// answer as if it were not there.
+/// Anything after the question section, such as an EDNS option, is ignored, as RFC 6891 §7 permits.
 public struct DNSQuery: Equatable, Sendable {
     static let headerBytes = 12
     private static let labelBytesMax = 63
     private static let nameBytesMax = 255
-    /// The types of records, and the class of them all.
+    /// The supported record types and their class.
     enum Code {
         static let address: UInt16 = 1
         static let authority: UInt16 = 6
@@ -14,57 +13,58 @@ public struct DNSQuery: Equatable, Sendable {
         static let internet: UInt16 = 1
     }
 
-    /// In lower case.
+    /// The labels of the queried name, in lowercase.
     var labels: [String] = []
     var type: UInt16
-    var isOfInternet: Bool
-    /// Where the question ends in the message.
+    var isInternetClass: Bool
+    /// The offset at which the question section ends.
     var end: Int
 
-    /// Nil unless there is exactly one question, and that is whole.
+    /// Fails unless the question section has exactly one complete entry.
     init?(_ message: [UInt8]) {
-        guard message.count > Self.headerBytes, message.number(at: 4) == 1 else { return nil }
-        var place = Self.headerBytes
-        while message[place] != 0 {
-            // A longer one is a pointer, and before the only question is nothing to point to.
-            let next = place + 1 + Int(message[place])
-            guard message[place] <= Self.labelBytesMax, next < message.count,
+        guard message.count > Self.headerBytes, message.bigEndianUInt16(at: 4) == 1 else { return nil }
+        var offset = Self.headerBytes
+        while message[offset] != 0 {
+            // A larger length is a compression pointer, which is invalid in a message's first name.
+            let next = offset + 1 + Int(message[offset])
+            guard message[offset] <= Self.labelBytesMax, next < message.count,
                 next - Self.headerBytes < Self.nameBytesMax
             else { return nil }
-            let label = message[(place + 1)..<next].map { (65...90).contains($0) ? $0 + 32 : $0 }
+            let label = message[(offset + 1)..<next].map { (65...90).contains($0) ? $0 + 32 : $0 }
             self.labels.append(String(decoding: label, as: UTF8.self))
-            place = next
+            offset = next
         }
-        self.end = place + 5
+        self.end = offset + 5
         guard self.end <= message.count else { return nil }
-        self.type = message.number(at: place + 1)
-        self.isOfInternet = message.number(at: place + 3) == Code.internet
+        self.type = message.bigEndianUInt16(at: offset + 1)
+        self.isInternetClass = message.bigEndianUInt16(at: offset + 3) == Code.internet
     }
 
-    /// The message that asks for the address of a name.
+    /// Returns a query for a name's A record.
     public static func message(for name: RouteName) -> [UInt8] {
-        [0, 0, 0, 0, 0, 1, 0, 0, 0, 0, 0, 0] + .name(name.text) + .number(Code.address)
-            + .number(Code.internet)
+        [0, 0, 0, 0, 0, 1, 0, 0, 0, 0, 0, 0] + .dnsName(name.text) + .bigEndian(Code.address)
+            + .bigEndian(Code.internet)
     }
 
-    /// How many records answer a question; nil for an error, or for what is no reply.
+    /// Returns the number of records in the answer section, or nil for an error or a malformed
+    /// reply.
     public static func recordCount(in reply: [UInt8]) -> Int? {
         guard reply.count >= Self.headerBytes, reply[3] & 0x0F == 0 else { return nil }
-        return Int(reply.number(at: 6))
+        return Int(reply.bigEndianUInt16(at: 6))
     }
 }
 
-/// Numbers and names as DNS writes them.
+/// The DNS wire encoding of numbers and names.
 extension [UInt8] {
-    static func number(_ value: some FixedWidthInteger) -> [UInt8] {
+    static func bigEndian(_ value: some FixedWidthInteger) -> [UInt8] {
         stride(from: value.bitWidth - 8, through: 0, by: -8).map {
             UInt8(truncatingIfNeeded: value >> $0)
         }
     }
 
-    static func name(_ text: String) -> [UInt8] {
+    static func dnsName(_ text: String) -> [UInt8] {
         text.split(separator: ".").flatMap { [UInt8($0.utf8.count)] + $0.utf8 } + [0]
     }
 
-    func number(at place: Int) -> UInt16 { UInt16(self[place]) << 8 | UInt16(self[place + 1]) }
+    func bigEndianUInt16(at offset: Int) -> UInt16 { UInt16(self[offset]) << 8 | UInt16(self[offset + 1]) }
 }

@@ -1,17 +1,17 @@
 import Primitives
 
-/// What health checks have made of a region: it is called otherwise only after a run of them.
+/// A region's health status, which changes only after several consecutive checks agree.
 struct RegionHealth: Sendable {
-    /// As on Route 53, a region is healthy until checks say otherwise.
+    /// Whether the region is healthy; as in Route 53, it starts out healthy.
     private(set) var isHealthy = true
     private(set) var since: Instant
-    /// The latest checks in a row that speak against what it is called.
+    /// The number of consecutive checks that contradict the current status.
     private(set) var streak = 0
 
     init(since: Instant) { self.since = since }
 
-    /// Counts a check, and tells what is new by it.
-    mutating func checked(passed: Bool, threshold: Int, now: Instant) -> [RouteEvent.Kind] {
+    /// Records a health check and returns the resulting events.
+    mutating func recordCheck(passed: Bool, threshold: Int, now: Instant) -> [RouteEvent.Kind] {
         guard passed != self.isHealthy else {
             self.streak = 0
             return []

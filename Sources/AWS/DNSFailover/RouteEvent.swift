@@ -1,29 +1,29 @@
 public import Primitives
 
-/// A step on the way from an outage to clients that are served elsewhere, or back.
+/// An event in a DNS failover or failback.
 public struct RouteEvent: Equatable, Sendable {
     public enum Kind: String, CaseIterable, Sendable {
-        /// The first of a run, while the region is called healthy.
+        /// The first failed check in a row of a healthy region.
         case checkFailed = "check-failed"
         case unhealthy
-        /// The first of a run, while the region is called unhealthy.
+        /// The first passed check in a row of an unhealthy region.
         case checkPassed = "check-passed"
         case healthy
         case switchedOff = "switched-off"
         case switchedOn = "switched-on"
         case recordEmptied = "record-emptied"
         case recordRestored = "record-restored"
-        /// The name server says something else of the global name.
-        case answerChanged = "answer-changed"
+        /// The name server's response for the global name has changed.
+        case responseChanged = "answer-changed"
         /// The proxy has sent its first request to the new region.
         case redirected
     }
 
     public var at: Instant
     public var kind: Kind
-    /// Of a changed answer: several with commas where they are weighted, none for an empty one.
+    /// The region; a changed response lists weighted regions with commas, and may be empty.
     public var region: String
-    /// Where the clients are whom it concerns; nil for all.
+    /// The region of the affected clients, or nil for all clients.
     public var origin: String?
 
     public init(at: Instant, _ kind: Kind, _ region: String, origin: String? = nil) {

@@ -1,27 +1,26 @@
-/// Switches by hand, one for each region, as the routing controls of Application Recovery
-/// Controller are.
+/// Manual on/off switches per region, like Application Recovery Controller's routing controls.
 ///
-/// There is one safety rule: at least one stays on.
+/// A safety rule requires at least one to stay on.
 public struct RoutingControls: Equatable, Sendable {
-    public enum Refusal: Error, Equatable, Sendable {
+    public enum Rejection: Error, Equatable, Sendable {
         case unknownRegion(String)
-        /// The safety rule forbids it.
+        /// The change would violate the safety rule.
         case noneWouldBeOn
     }
 
-    /// In the order in which they were switched off; all others are on.
+    /// The regions that are off, in the order in which they were switched off.
     public private(set) var off: [String]
 
     public init(off: [String] = []) { self.off = off }
 
     public func isOn(_ region: String) -> Bool { !self.off.contains(region) }
 
-    /// Sets all or none; the rule judges only how they stand in the end.
+    /// Sets several controls atomically; the safety rule applies only to the final state.
     public mutating func set(
         _ states: [(region: String, isOn: Bool)],
         among regions: [String],
         overridesRule: Bool
-    ) throws(Refusal) {
+    ) throws(Rejection) {
         var off = self.off.filter(regions.contains)
         for (region, isOn) in states {
             guard regions.contains(region) else { throw .unknownRegion(region) }

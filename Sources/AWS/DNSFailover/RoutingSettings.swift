@@ -9,26 +9,26 @@ public struct RoutingSettings: Equatable, Sendable {
         case latency
         /// The first region of an order.
         case failover
-        /// A region by chance, as often as its weight says.
+        /// A random region, in proportion to its weight.
         case weighted
     }
 
     public var policy = Policy.failover
-    /// Between two health checks of a region.
+    /// The interval between health checks of a region.
     public var interval: Nanoseconds = .seconds(30)
-    /// A check without an answer by then has failed; at most the interval, so that none overlap.
+    /// The health check timeout, which is at most the interval so that checks never overlap.
     public var timeout: Nanoseconds = .seconds(2)
-    /// So many checks in a row change what a region is called, either way.
+    /// The number of consecutive checks that changes a region's health status in either direction.
     public var threshold = 3
-    /// A check is a strongly consistent read of it; without one any node's answer will do.
+    /// The table that a check reads with strong consistency; if nil, any node's response passes.
     public var table: String?
-    /// How long a resolver keeps an answer; whole seconds, as DNS has them.
+    /// The TTL of a DNS response, in whole seconds.
     public var timeToLive: Nanoseconds = .seconds(60)
-    /// How long it keeps an empty one.
+    /// The TTL of an empty DNS response.
     public var negativeTimeToLive: Nanoseconds = .seconds(60)
-    /// Of `failover`; regions that it does not name follow by rank.
+    /// The region order of the `failover` policy; unlisted regions follow by rank.
     public var order: [String] = []
-    /// Of `weighted`; a region that it does not name has 1.
+    /// The weights of the `weighted` policy; unlisted regions have weight 1.
     public var weights: [String: Int] = [:]
 
     public init() {}
@@ -40,7 +40,7 @@ public struct RoutingSettings: Equatable, Sendable {
 public struct RoutedRegion: Equatable, Sendable {
     public var name: String
     public var rank: Int
-    /// From here to other regions, by their names.
+    /// The round-trip times to other regions, by name.
     public var roundTrips: [String: Nanoseconds]
 
     public init(name: String, rank: Int, roundTrips: [String: Nanoseconds] = [:]) {
@@ -49,7 +49,7 @@ public struct RoutedRegion: Equatable, Sendable {
         self.roundTrips = roundTrips
     }
 
-    /// 127.0.53.1 for the first region: an answer of DNS has no port, so each needs an address.
+    /// The region's own loopback address, from 127.0.53.1 up, because an A record has no port.
     public var address: [UInt8] {
         [127, 0, UInt8(53 + (self.rank + 1) / 256), UInt8((self.rank + 1) % 256)]
     }
@@ -63,7 +63,7 @@ public enum RouteName: Equatable, Sendable {
     case global
     case regional(String)
 
-    /// `.test` is reserved (RFC 6761): nobody else answers for it.
+    /// The DNS zone, under the reserved `.test` domain (RFC 6761) to avoid conflicts.
     public static let zone = "atoll.test"
 
     public var text: String {

@@ -1,24 +1,24 @@
 import AWSProtocols
 import JSON
 
-/// The members of a request, held to the types of the service's model.
+/// A DAX request whose members are validated against the service model.
 struct DaxInput: ServiceInput {
     let json: JSONValue
 
     init(_ json: JSONValue) { self.json = json }
 
-    func refusal(of name: String, _ flaw: InputFlaw) -> ServiceFailure {
-        switch flaw {
-        case .absent: .value("The parameter \(name) must be provided.")
-        case .isNot(let kind): .value("The parameter \(name) must be \(kind).")
-        case .length(_, let rule): .value("The parameter \(name) must \(rule).")
+    func rejection(of name: String, _ violation: InputViolation) -> ServiceFailure {
+        switch violation {
+        case .absent: .invalidDaxValue("The parameter \(name) must be provided.")
+        case .wrongType(let kind): .invalidDaxValue("The parameter \(name) must be \(kind).")
+        case .length(_, let rule): .invalidDaxValue("The parameter \(name) must \(rule).")
         }
     }
 
     func text(_ name: String) throws(ServiceFailure) -> String? { try self.text(name, 0...1_024) }
 
     func required(_ name: String) throws(ServiceFailure) -> String {
-        try self.need(name, try self.text(name, 1...1_024))
+        try self.require(name, try self.text(name, 1...1_024))
     }
 
     func list(_ name: String) throws(ServiceFailure) -> [JSONValue]? {
@@ -31,20 +31,20 @@ struct DaxInput: ServiceInput {
         guard let list = try self.list(name) else { return nil }
         let texts = list.compactMap(\.string).filter { $0.utf8.count <= 256 }
         guard texts.count == list.count else {
-            throw self.refusal(of: name, .isNot("a list of strings of at most 256 bytes"))
+            throw self.rejection(of: name, .wrongType("a list of strings of at most 256 bytes"))
         }
         return texts
     }
 
-    /// The name of something new, in lower case as the service keeps it.
+    /// Validates the name of a new resource and lowercases it, as DAX does.
     func identifier(_ name: String, of what: String, max: Int) throws(ServiceFailure) -> String {
-        let text = try self.need(name, try self.text(name, 1...max)).lowercased()
+        let text = try self.require(name, try self.text(name, 1...max)).lowercased()
         let words = text.utf8.split(separator: UInt8(ascii: "-"), omittingEmptySubsequences: false)
         let (letters, digits) = (UInt8(ascii: "a")...UInt8(ascii: "z"), UInt8(0x30)...0x39)
         guard text.utf8.first.map(letters.contains) == true, !words.contains(where: \.isEmpty),
             words.joined().allSatisfy({ letters.contains($0) || digits.contains($0) })
         else {
-            throw .value(
+            throw .invalidDaxValue(
                 "\(what) specified is not a valid identifier. Identifiers must begin with a "
                     + "letter; must contain only ASCII letters, digits, and hyphens; and must not "
                     + "end with a hyphen or contain two consecutive hyphens."
@@ -53,26 +53,26 @@ struct DaxInput: ServiceInput {
         return text
     }
 
-    /// As much of a list as the request asks for, under `name`; keys put it in order.
+    /// Sorts a list by key and returns the requested page under `name`.
     func page(_ name: String, _ all: [(key: String, json: JSONValue)]) throws(ServiceFailure)
         -> JSONValue
     {
         let size = try self.integer("MaxResults") ?? 100
-        guard (1...100).contains(size) else { throw .value("MaxResults must be from 1 to 100.") }
+        guard (1...100).contains(size) else { throw .invalidDaxValue("MaxResults must be from 1 to 100.") }
         let (sorted, token) = (all.sorted { $0.key < $1.key }, try self.text("NextToken"))
         guard let page = ServicePage(of: sorted, after: token, size: size, key: \.key) else {
-            throw .value("The NextToken is not valid.")
+            throw .invalidDaxValue("The NextToken is not valid.")
         }
         return page.json(name) { $0.json }
     }
 }
 
 extension ServiceFailure {
-    static func value(_ message: String) -> ServiceFailure {
+    static func invalidDaxValue(_ message: String) -> ServiceFailure {
         ServiceFailure("InvalidParameterValueException", message)
     }
 
-    static func combination(_ message: String) -> ServiceFailure {
+    static func invalidDaxCombination(_ message: String) -> ServiceFailure {
         ServiceFailure("InvalidParameterCombinationException", message)
     }
 }

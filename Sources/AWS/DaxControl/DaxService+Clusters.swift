@@ -6,57 +6,57 @@ import Primitives
 extension DaxService {
     mutating func createCluster(_ input: DaxInput) throws(ServiceFailure) -> JSONValue {
         let name = try input.identifier("ClusterName", of: "Cluster ID", max: 20)
-        var cluster = ClusterRecord(name: name, slot: self.sight.freeSlot ?? 0, isNew: true)
-        try Self.takeFixedDetails(input, into: &cluster)
-        try cluster.takeDetails(input)
-        try cluster.takeTags(try input.list("Tags") ?? [])
+        var cluster = DaxClusterRecord(name: name, slot: self.hostState.freeSlot ?? 0, isNew: true)
+        try Self.setImmutableDetails(input, into: &cluster)
+        try cluster.mergeDetails(input)
+        try cluster.mergeTags(try input.list("Tags") ?? [])
         guard !self.clusters.contains(where: { $0.name == name }) else {
             throw ServiceFailure("ClusterAlreadyExistsFault", "Cluster \(name) already exists.")
         }
         guard !cluster.isDeclared else {
-            throw .value("The name \(name) is kept for the topology's cluster; choose another.")
+            throw .invalidDaxValue("The name \(name) is kept for the topology's cluster; choose another.")
         }
-        try self.takeParameterGroup(input, into: &cluster)
+        try self.assignParameterGroup(input, into: &cluster)
         if let group = try input.text("SubnetGroupName") {
-            cluster.subnetGroup = self.subnetGroups[try self.subnetGroup(group)].name
+            cluster.subnetGroup = self.subnetGroups[try self.subnetGroupIndex(group)].name
         }
-        guard self.orders.count + self.sight.elsewhere.count < DaxQuotas.clusters else {
+        guard self.desiredClusters.count + self.hostState.otherRegionClusters.count < DaxQuotas.clusters else {
             throw ServiceFailure(
                 "ClusterQuotaForCustomerExceededFault",
                 "Atoll supports at most \(DaxQuotas.clusters) clusters in all regions; delete "
                     + "one."
             )
         }
-        let count = try input.need("ReplicationFactor", try input.integer("ReplicationFactor"))
-        guard count >= 1 else { throw .value("ReplicationFactor must be at least 1.") }
+        let count = try input.require("ReplicationFactor", try input.integer("ReplicationFactor"))
+        guard count >= 1 else { throw .invalidDaxValue("ReplicationFactor must be at least 1.") }
         try self.grow(&cluster, to: count, input)
-        guard self.sight.freeSlot != nil else {
+        guard self.hostState.freeSlot != nil else {
             throw ServiceFailure(
                 "InsufficientClusterCapacityFault",
-                "No range of ports is free from \(self.sight.firstPort) on; set another first "
+                "No range of ports is free from \(self.hostState.firstPort) on; set another first "
                     + "port with 'ports: {dax: PORT}' in the topology file."
             )
         }
         self.clusters.append(cluster)
-        self.tell("Cluster created with \(count) node(s)", of: name)
+        self.logEvent("Cluster created with \(count) node(s)", source: name)
         return self.output(cluster)
     }
 
-    /// What only CreateCluster says.
-    private static func takeFixedDetails(_ input: DaxInput, into cluster: inout ClusterRecord)
+    /// Applies the settings that only CreateCluster accepts.
+    private static func setImmutableDetails(_ input: DaxInput, into cluster: inout DaxClusterRecord)
         throws(ServiceFailure)
     {
         let (type, role) = (try input.required("NodeType"), try input.required("IamRoleArn"))
-        guard type.hasPrefix("dax.") else { throw .value("The node type \(type) is not valid.") }
-        guard role.hasPrefix("arn:") else { throw .value("ARNs must start with 'arn:': \(role)") }
+        guard type.hasPrefix("dax.") else { throw .invalidDaxValue("The node type \(type) is not valid.") }
+        guard role.hasPrefix("arn:") else { throw .invalidDaxValue("ARNs must start with 'arn:': \(role)") }
         guard try input.text("ClusterEndpointEncryptionType") ?? "NONE" == "NONE" else {
-            throw .value(
+            throw .invalidDaxValue(
                 "Atoll's DAX has no TLS: leave ClusterEndpointEncryptionType out, or set it to "
                     + "NONE, and connect to dax:// in place of daxs://."
             )
         }
         guard try input.text("NetworkType") ?? "ipv4" == "ipv4" else {
-            throw .value("Atoll's DAX listens on 127.0.0.1 only: NetworkType must be ipv4.")
+            throw .invalidDaxValue("Atoll's DAX listens on 127.0.0.1 only: NetworkType must be ipv4.")
         }
         cluster.details["NodeType"] = .string(type)
         cluster.details["IamRoleArn"] = .string(role)
@@ -66,19 +66,19 @@ extension DaxService {
         }
     }
 
-    private func takeParameterGroup(_ input: DaxInput, into cluster: inout ClusterRecord)
+    private func assignParameterGroup(_ input: DaxInput, into cluster: inout DaxClusterRecord)
         throws(ServiceFailure)
     {
         guard let name = try input.text("ParameterGroupName") else { return }
-        let group = self.parameterGroups[try self.parameterGroup(name)]
+        let group = self.parameterGroups[try self.parameterGroupIndex(name)]
         guard group.name != ParameterGroup.declaredName else {
-            throw .groupState("\(group.name) is reserved for the topology's cluster.")
+            throw .invalidGroupState("\(group.name) is reserved for the topology's cluster.")
         }
         cluster.parameterGroup = group.name
     }
 
-    /// Adds nodes at the lowest free places.
-    private func grow(_ cluster: inout ClusterRecord, to count: Int, _ input: DaxInput)
+    /// Adds nodes at the lowest free positions.
+    private func grow(_ cluster: inout DaxClusterRecord, to count: Int, _ input: DaxInput)
         throws(ServiceFailure)
     {
         guard count <= DaxQuotas.nodesPerCluster else {
@@ -86,7 +86,7 @@ extension DaxService {
             throw ServiceFailure("NodeQuotaForClusterExceededFault", message)
         }
         let added = count - cluster.nodes.count
-        let running = (self.orders + self.sight.elsewhere).reduce(0) { $0 + $1.nodes.count }
+        let running = (self.desiredClusters + self.hostState.otherRegionClusters).reduce(0) { $0 + $1.nodes.count }
         guard running + added <= DaxQuotas.nodes else {
             throw ServiceFailure(
                 "NodeQuotaForCustomerExceededFault",
@@ -95,28 +95,29 @@ extension DaxService {
         }
         let zones = try self.zones(input)
         guard zones.isEmpty || zones.count == added else {
-            throw .combination("AvailabilityZones must name one zone for each new node.")
+            throw .invalidDaxCombination("AvailabilityZones must name one zone for each new node.")
         }
-        let taken = cluster.nodes.map(\.place)
-        let places = (0..<DaxQuotas.nodesPerCluster).filter { !taken.contains($0) }.prefix(added)
-        for (index, place) in places.enumerated() {
-            let usual = self.sight.zones
-            let zone = zones.isEmpty ? usual[place % usual.count] : zones[index]
+        let taken = cluster.nodes.map(\.position)
+        let positions = (0..<DaxQuotas.nodesPerCluster).filter { !taken.contains($0) }.prefix(added)
+        for (index, position) in positions.enumerated() {
+            let usual = self.hostState.zones
+            let zone = zones.isEmpty ? usual[position % usual.count] : zones[index]
             cluster.nodes.append(
-                .init(place: place, zone: zone, createdAt: .seconds(self.now), errand: .creating)
+                .init(position: position, zone: zone, createdAt: .seconds(self.now), pendingTask: .creating)
             )
         }
-        cluster.nodes.sort { $0.place < $1.place }
+        cluster.nodes.sort { $0.position < $1.position }
     }
 
-    /// Their letters, of which any will do: programs are written for the zones of AWS.
+    /// Returns the requested zone letters; any letter is accepted, because clients expect AWS's
+    /// zones.
     private func zones(_ input: DaxInput) throws(ServiceFailure) -> [String] {
         var zones: [String] = []
         for name in try input.texts("AvailabilityZones") ?? [] {
             let zone = name.dropFirst(self.region.count)
             guard name.hasPrefix(self.region), (1...8).contains(zone.count),
                 zone.allSatisfy({ $0.isASCII && $0.isLowercase })
-            else { throw .value("\(name) is not an availability zone of \(self.region).") }
+            else { throw .invalidDaxValue("\(name) is not an availability zone of \(self.region).") }
             zones.append(String(zone))
         }
         return zones
@@ -124,28 +125,28 @@ extension DaxService {
 
     func describeClusters(_ input: DaxInput) throws(ServiceFailure) -> JSONValue {
         let names = try input.texts("ClusterNames") ?? []
-        let places = try names.map(self.cluster)
-        let chosen = self.clusters.indices.filter { names.isEmpty || places.contains($0) }
+        let positions = try names.map(self.clusterIndex)
+        let chosen = self.clusters.indices.filter { names.isEmpty || positions.contains($0) }
             .map { self.clusters[$0] }
         return try input.page(
             "Clusters",
-            chosen.map { ($0.name, $0.json(in: self.region, self.sight)) }
+            chosen.map { ($0.name, $0.json(in: self.region, self.hostState)) }
         )
     }
 
     mutating func updateCluster(_ input: DaxInput) throws(ServiceFailure) -> JSONValue {
-        try self.change(input) { service, cluster throws(ServiceFailure) in
-            try cluster.takeDetails(input)
-            try service.takeParameterGroup(input, into: &cluster)
+        try self.modifyCluster(input) { service, cluster throws(ServiceFailure) in
+            try cluster.mergeDetails(input)
+            try service.assignParameterGroup(input, into: &cluster)
             return "Cluster modified"
         }
     }
 
-    mutating func increase(_ input: DaxInput) throws(ServiceFailure) -> JSONValue {
-        let count = try Self.newCount(input)
-        return try self.change(input) { service, cluster throws(ServiceFailure) in
+    mutating func increaseReplicationFactor(_ input: DaxInput) throws(ServiceFailure) -> JSONValue {
+        let count = try Self.newReplicationFactor(input)
+        return try self.modifyCluster(input) { service, cluster throws(ServiceFailure) in
             guard count > cluster.nodes.count else {
-                throw .value("NewReplicationFactor must be more than \(cluster.nodes.count).")
+                throw .invalidDaxValue("NewReplicationFactor must be more than \(cluster.nodes.count).")
             }
             try service.grow(&cluster, to: count, input)
             return "Replication factor increased to \(count)"
@@ -153,26 +154,26 @@ extension DaxService {
     }
 
     /// Removes the named nodes, or else the last ones; all must be in the given zones, if any.
-    mutating func decrease(_ input: DaxInput) throws(ServiceFailure) -> JSONValue {
-        let (count, zones) = (try Self.newCount(input), try self.zones(input))
+    mutating func decreaseReplicationFactor(_ input: DaxInput) throws(ServiceFailure) -> JSONValue {
+        let (count, zones) = (try Self.newReplicationFactor(input), try self.zones(input))
         let ids = try input.texts("NodeIdsToRemove") ?? []
         var removed: [JSONValue] = []
-        var output = try self.change(input) { _, cluster throws(ServiceFailure) in
+        var output = try self.modifyCluster(input) { _, cluster throws(ServiceFailure) in
             let surplus = cluster.nodes.count - count
             guard count >= 1, surplus >= 1 else {
-                throw .value(
+                throw .invalidDaxValue(
                     "NewReplicationFactor must be at least 1 and less than \(cluster.nodes.count)."
                 )
             }
             let candidates = cluster.nodes.filter { zones.isEmpty || zones.contains($0.zone) }
-            let named = try ids.map(cluster.place(ofNode:))
-            let places = Set(ids.isEmpty ? candidates.suffix(surplus).map(\.place) : named)
-            guard places.count == surplus, places.isSubset(of: candidates.map(\.place)) else {
-                throw .combination("The zones or ids must name \(surplus) node(s) to remove.")
+            let named = try ids.map(cluster.position(ofNode:))
+            let positions = Set(ids.isEmpty ? candidates.suffix(surplus).map(\.position) : named)
+            guard positions.count == surplus, positions.isSubset(of: candidates.map(\.position)) else {
+                throw .invalidDaxCombination("The zones or ids must name \(surplus) node(s) to remove.")
             }
-            let leaving = cluster.nodes.filter { places.contains($0.place) }
+            let leaving = cluster.nodes.filter { positions.contains($0.position) }
             removed = leaving.map { .string(cluster.id(of: $0)) }
-            cluster.nodes.removeAll { places.contains($0.place) }
+            cluster.nodes.removeAll { positions.contains($0.position) }
             return "Replication factor decreased to \(count)"
         }
         output["Cluster"]?["Status"] = "modifying"
@@ -180,36 +181,36 @@ extension DaxService {
         return output
     }
 
-    private static func newCount(_ input: DaxInput) throws(ServiceFailure) -> Int {
-        try input.need("NewReplicationFactor", try input.integer("NewReplicationFactor"))
+    private static func newReplicationFactor(_ input: DaxInput) throws(ServiceFailure) -> Int {
+        try input.require("NewReplicationFactor", try input.integer("NewReplicationFactor"))
     }
 
     mutating func reboot(_ input: DaxInput) throws(ServiceFailure) -> JSONValue {
-        let index = try self.cluster(try input.required("ClusterName"))
+        let index = try self.clusterIndex(try input.required("ClusterName"))
         var cluster = self.clusters[index]
         let id = try input.required("NodeId")
-        let place = try cluster.place(ofNode: id)
+        let position = try cluster.position(ofNode: id)
         try Self.checkIsAvailable(cluster)
-        for node in cluster.nodes.indices where cluster.nodes[node].place == place {
-            cluster.nodes[node].errand = .rebooting
+        for node in cluster.nodes.indices where cluster.nodes[node].position == position {
+            cluster.nodes[node].pendingTask = .rebooting
         }
         self.clusters[index] = cluster
-        self.reboots.append((cluster.name, place))
-        self.tell("Node \(id) rebooted", of: cluster.name)
+        self.reboots.append((cluster.name, position))
+        self.logEvent("Node \(id) rebooted", source: cluster.name)
         return self.output(cluster)
     }
 
-    /// In any state, so that one whose nodes cannot start can be got rid of.
+    /// Deletes a cluster in any state, even if its nodes cannot start.
     mutating func deleteCluster(_ input: DaxInput) throws(ServiceFailure) -> JSONValue {
-        let cluster = self.clusters.remove(at: try self.cluster(try input.required("ClusterName")))
-        try Self.checkIsOurs(cluster)
-        self.tell("Cluster deleted", of: cluster.name)
+        let cluster = self.clusters.remove(at: try self.clusterIndex(try input.required("ClusterName")))
+        try Self.checkNotDeclared(cluster)
+        self.logEvent("Cluster deleted", source: cluster.name)
         var output = self.output(cluster)
         output["Cluster"]?["Status"] = "deleting"
         return output
     }
 
-    mutating func tags(_ operation: DaxOperation, _ input: DaxInput) throws(ServiceFailure)
+    mutating func performTagOperation(_ operation: DaxOperation, _ input: DaxInput) throws(ServiceFailure)
         -> JSONValue
     {
         let arn = try input.required("ResourceName")
@@ -217,17 +218,17 @@ extension DaxService {
         guard parts.count == 6, parts[2] == "dax", parts[5].hasPrefix("cache/") else {
             throw ServiceFailure("InvalidARNFault", "\(arn) is not the ARN of a cluster.")
         }
-        guard parts[3] == self.region else { throw .noCluster(arn) }
-        let index = try self.cluster(String(parts[5].dropFirst("cache/".count)))
+        guard parts[3] == self.region else { throw .clusterNotFound(arn) }
+        let index = try self.clusterIndex(String(parts[5].dropFirst("cache/".count)))
         guard operation != .listTags else {
             let tags = JSONValue.tags(self.clusters[index].tags).array ?? []
             return try input.page("Tags", tags.map { ($0["Key"]?.string ?? "", $0) })
         }
-        try Self.checkIsOurs(self.clusters[index])
+        try Self.checkNotDeclared(self.clusters[index])
         if operation == .tagResource {
-            try self.clusters[index].takeTags(try input.need("Tags", try input.list("Tags")))
+            try self.clusters[index].mergeTags(try input.require("Tags", try input.list("Tags")))
         } else {
-            for key in try input.need("TagKeys", try input.texts("TagKeys"))
+            for key in try input.require("TagKeys", try input.texts("TagKeys"))
             where self.clusters[index].tags.removeValue(forKey: key) == nil {
                 throw ServiceFailure("TagNotFoundFault", "Tag \(key) not found.")
             }
@@ -235,31 +236,31 @@ extension DaxService {
         return ["Tags": .tags(self.clusters[index].tags)]
     }
 
-    // MARK: Finding
+    // MARK: Lookup
 
-    private func cluster(_ name: String) throws(ServiceFailure) -> Int {
+    private func clusterIndex(_ name: String) throws(ServiceFailure) -> Int {
         guard let index = self.clusters.firstIndex(where: { $0.name == name.lowercased() }) else {
-            throw .noCluster(name)
+            throw .clusterNotFound(name)
         }
         return index
     }
 
     /// Changes the cluster that a request names; `body` returns the event.
-    private mutating func change(
+    private mutating func modifyCluster(
         _ input: DaxInput,
-        _ body: (DaxService, inout ClusterRecord) throws(ServiceFailure) -> String
+        _ body: (DaxService, inout DaxClusterRecord) throws(ServiceFailure) -> String
     ) throws(ServiceFailure) -> JSONValue {
-        let index = try self.cluster(try input.required("ClusterName"))
+        let index = try self.clusterIndex(try input.required("ClusterName"))
         var cluster = self.clusters[index]
-        try Self.checkIsOurs(cluster)
+        try Self.checkNotDeclared(cluster)
         try Self.checkIsAvailable(cluster)
         let event = try body(self, &cluster)
         self.clusters[index] = cluster
-        self.tell(event, of: cluster.name)
+        self.logEvent(event, source: cluster.name)
         return self.output(cluster)
     }
 
-    private static func checkIsOurs(_ cluster: ClusterRecord) throws(ServiceFailure) {
+    private static func checkNotDeclared(_ cluster: DaxClusterRecord) throws(ServiceFailure) {
         guard cluster.isDeclared else { return }
         throw ServiceFailure(
             "InvalidClusterStateFault",
@@ -268,19 +269,19 @@ extension DaxService {
         )
     }
 
-    private static func checkIsAvailable(_ cluster: ClusterRecord) throws(ServiceFailure) {
+    private static func checkIsAvailable(_ cluster: DaxClusterRecord) throws(ServiceFailure) {
         guard cluster.status != "available" else { return }
         let message = "Cluster \(cluster.name) is \(cluster.status), and must be available."
         throw ServiceFailure("InvalidClusterStateFault", message)
     }
 
-    private func output(_ cluster: ClusterRecord) -> JSONValue {
-        ["Cluster": cluster.json(in: self.region, self.sight)]
+    private func output(_ cluster: DaxClusterRecord) -> JSONValue {
+        ["Cluster": cluster.json(in: self.region, self.hostState)]
     }
 }
 
 extension ServiceFailure {
-    fileprivate static func noCluster(_ name: String) -> ServiceFailure {
+    fileprivate static func clusterNotFound(_ name: String) -> ServiceFailure {
         ServiceFailure("ClusterNotFoundFault", "Cluster \(name) not found.")
     }
 }

@@ -2,22 +2,22 @@ public import AWSProtocols
 public import JSON
 public import Primitives
 
-/// The control plane of DAX in one region.
+/// The DAX control plane of one region.
 ///
-/// It starts nothing: its host keeps running what ``orders`` say, and shows it at each request
-/// which nodes serve.
+/// It starts no processes. The host runs ``desiredClusters`` and reports the serving nodes with
+/// each request.
 public struct DaxService: Sendable {
     public let region: String
-    var clusters: [ClusterRecord] = []
+    var clusters: [DaxClusterRecord] = []
     var parameterGroups: [ParameterGroup] = [.standard]
     var subnetGroups: [SubnetGroup] = [.standard]
-    var events = EventLog()
+    var events = DaxEventLog()
     var reboots: [(cluster: String, place: Int)] = []
-    /// Of the request that is being answered.
-    var sight = DaxSight(firstPort: 0)
+    /// The host's state at the time of the current request.
+    var hostState = DaxHostState(firstPort: 0)
     var now = WallTime(nanoseconds: 0)
 
-    /// Takes over what was saved, and leaves out what cannot be read.
+    /// Restores saved state, skipping unreadable entries.
     public init(region: String, saved: JSONValue = [:]) {
         self.region = region
         func list(_ name: String, max: Int = DaxQuotas.groups) -> [DaxInput] {
@@ -29,52 +29,52 @@ public struct DaxService: Sendable {
         }
         for input in list("subnetGroups") { _ = try? self.createSubnetGroup(input) }
         for input in list("clusters", max: DaxQuotas.clusters) {
-            guard let cluster = try? ClusterRecord(saved: input),
+            guard let cluster = try? DaxClusterRecord(saved: input),
                 !self.clusters.contains(where: { $0.name == cluster.name })
             else { continue }
             self.clusters.append(cluster)
         }
-        self.events = EventLog()
+        self.events = DaxEventLog()
     }
 
-    /// What requests have defined; events are not kept.
+    /// The resources created through the API; events are not persisted.
     public var saved: JSONValue {
         [
             "clusters": .array(self.clusters.filter { !$0.isDeclared }.map(\.saved)),
-            "parameterGroups": .array(self.parameterGroups.filter { !$0.isFixed }.map(\.saved)),
+            "parameterGroups": .array(self.parameterGroups.filter { !$0.isBuiltIn }.map(\.saved)),
             "subnetGroups": .array(self.subnetGroups.dropFirst().map(\.saved)),
         ]
     }
 
-    /// The clusters that requests have made.
-    public var orders: [ClusterOrder] {
+    /// The clusters created through the API.
+    public var desiredClusters: [DaxClusterSpec] {
         self.clusters.filter { !$0.isDeclared }.map { cluster in
             let group = self.parameterGroups.first { $0.name == cluster.parameterGroup }
-            return ClusterOrder(
+            return DaxClusterSpec(
                 name: cluster.name,
                 slot: cluster.slot,
-                nodes: cluster.nodes.map { ClusterOrder.Node(place: $0.place, zone: $0.zone) },
+                nodes: cluster.nodes.map { DaxClusterSpec.Node(position: $0.position, zone: $0.zone) },
                 lifetimes: (group ?? .standard).lifetimes
             )
         }
     }
 
-    /// The nodes that the host is to start anew, before it shows the next sight.
-    public mutating func takeReboots() -> [(cluster: String, place: Int)] {
+    /// Returns the nodes that the host must restart before it next reports its state.
+    public mutating func drainReboots() -> [(cluster: String, place: Int)] {
         defer { self.reboots = [] }
         return self.reboots
     }
 
-    /// Carries out a request; one that is refused changes nothing.
-    public mutating func answer(
+    /// Executes a request; a rejected request changes nothing.
+    public mutating func handleRequest(
         _ operation: String,
         _ json: JSONValue,
-        _ sight: DaxSight,
+        _ hostState: DaxHostState,
         at now: WallTime
     ) throws(ServiceFailure) -> JSONValue {
-        (self.sight, self.now) = (sight, now)
-        self.declare(sight.declared)
-        self.finishErrands()
+        (self.hostState, self.now) = (hostState, now)
+        self.syncDeclaredCluster(hostState.declared)
+        self.completePendingTasks()
         guard let known = DaxOperation(rawValue: operation) else {
             throw ServiceFailure(
                 "UnknownOperationException",
@@ -96,10 +96,10 @@ public struct DaxService: Sendable {
         case .describeClusters: try self.describeClusters(input)
         case .updateCluster: try self.updateCluster(input)
         case .deleteCluster: try self.deleteCluster(input)
-        case .increaseReplicationFactor: try self.increase(input)
-        case .decreaseReplicationFactor: try self.decrease(input)
+        case .increaseReplicationFactor: try self.increaseReplicationFactor(input)
+        case .decreaseReplicationFactor: try self.decreaseReplicationFactor(input)
         case .rebootNode: try self.reboot(input)
-        case .listTags, .tagResource, .untagResource: try self.tags(operation, input)
+        case .listTags, .tagResource, .untagResource: try self.performTagOperation(operation, input)
         case .createParameterGroup: try self.createParameterGroup(input)
         case .updateParameterGroup: try self.updateParameterGroup(input)
         case .deleteParameterGroup: try self.deleteParameterGroup(input)
@@ -115,36 +115,36 @@ public struct DaxService: Sendable {
         }
     }
 
-    /// Makes the topology's cluster and its parameters records like the others.
-    private mutating func declare(_ order: ClusterOrder?) {
+    /// Mirrors the topology's cluster and its parameters as ordinary records.
+    private mutating func syncDeclaredCluster(_ spec: DaxClusterSpec?) {
         let former = self.clusters.first(where: \.isDeclared)?.nodes ?? []
         self.clusters.removeAll(where: \.isDeclared)
         self.parameterGroups.removeAll { $0.name == ParameterGroup.declaredName }
-        guard let order else { return }
-        let group = ParameterGroup(declared: order.lifetimes)
-        var cluster = ClusterRecord(name: order.name, slot: order.slot, parameterGroup: group.name)
+        guard let spec else { return }
+        let group = ParameterGroup(declared: spec.lifetimes)
+        var cluster = DaxClusterRecord(name: spec.name, slot: spec.slot, parameterGroup: group.name)
         cluster.details["Description"] = "Declared by the topology"
         cluster.details["NodeType"] = "dax.local"
-        cluster.nodes = order.nodes.map { node in
-            former.first { $0.place == node.place && $0.zone == node.zone }
-                ?? .init(place: node.place, zone: node.zone, createdAt: .seconds(self.now))
+        cluster.nodes = spec.nodes.map { node in
+            former.first { $0.position == node.position && $0.zone == node.zone }
+                ?? .init(position: node.position, zone: node.zone, createdAt: .seconds(self.now))
         }
         self.parameterGroups.append(group)
         self.clusters.append(cluster)
     }
 
-    private mutating func finishErrands() {
+    private mutating func completePendingTasks() {
         for (index, var cluster) in self.clusters.enumerated() {
-            let serving = self.sight.serving[cluster.name] ?? []
-            for node in cluster.nodes.indices where serving.contains(cluster.nodes[node].place) {
-                cluster.nodes[node].errand = nil
+            let serving = self.hostState.serving[cluster.name] ?? []
+            for node in cluster.nodes.indices where serving.contains(cluster.nodes[node].position) {
+                cluster.nodes[node].pendingTask = nil
             }
-            if cluster.nodes.allSatisfy({ $0.errand == nil }) { cluster.isNew = false }
+            if cluster.nodes.allSatisfy({ $0.pendingTask == nil }) { cluster.isNew = false }
             self.clusters[index] = cluster
         }
     }
 
-    mutating func tell(_ message: String, of source: String, _ type: String = "CLUSTER") {
+    mutating func logEvent(_ message: String, source: String, type: String = "CLUSTER") {
         self.events.add(message, source: source, type: type, at: self.now)
     }
 }

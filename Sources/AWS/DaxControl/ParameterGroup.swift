@@ -2,7 +2,7 @@ import AWSProtocols
 import JSON
 import Primitives
 
-/// The times to live that clusters take their own from.
+/// A DAX parameter group, which holds the TTLs of its clusters.
 struct ParameterGroup: Sendable {
     var name: String
     var description: String
@@ -15,21 +15,21 @@ struct ParameterGroup: Sendable {
     )
     static let declaredName = "topology.cache"
 
-    /// No request can change it, nor make one of such a name.
-    var isFixed: Bool { self.name.contains(".") }
+    /// Whether the group is built in, so that requests can neither change it nor use its name.
+    var isBuiltIn: Bool { self.name.contains(".") }
 
-    var lifetimes: Lifetimes {
+    var lifetimes: DaxTTLs {
         let time = { (milliseconds: UInt64) in
             min(milliseconds, DaxQuotas.lifetime / 1_000_000) * 1_000_000
         }
-        return Lifetimes(item: time(self.itemMilliseconds), page: time(self.pageMilliseconds))
+        return DaxTTLs(item: time(self.itemMilliseconds), page: time(self.pageMilliseconds))
     }
 
     var json: JSONValue {
         ["ParameterGroupName": .string(self.name), "Description": .string(self.description)]
     }
 
-    /// A request that creates it, and one that updates it.
+    /// Input for both the create and the update request that restore the group.
     var saved: JSONValue {
         let values = self.parameters.map { name, json -> JSONValue in
             ["ParameterName": .string(name), "ParameterValue": json["ParameterValue"] ?? .null]
@@ -56,8 +56,8 @@ struct ParameterGroup: Sendable {
 }
 
 extension ParameterGroup {
-    /// Rounded up: zero means something else.
-    init(declared lifetimes: Lifetimes) {
+    /// Rounds TTLs up to milliseconds, because zero has a special meaning.
+    init(declared lifetimes: DaxTTLs) {
         self.init(
             name: Self.declaredName,
             description: "The topology's 'dax' settings",
@@ -78,74 +78,74 @@ extension DaxService {
             let message = "Parameter group \(group.name) already exists."
             throw ServiceFailure("ParameterGroupAlreadyExistsFault", message)
         }
-        guard self.parameterGroups.count(where: { !$0.isFixed }) < DaxQuotas.groups else {
+        guard self.parameterGroups.count(where: { !$0.isBuiltIn }) < DaxQuotas.groups else {
             let message = "A region can have at most \(DaxQuotas.groups) parameter groups."
             throw ServiceFailure("ParameterGroupQuotaExceededFault", message)
         }
         self.parameterGroups.append(group)
-        self.tell("Parameter group created", of: group.name, "PARAMETER_GROUP")
+        self.logEvent("Parameter group created", source: group.name, type: "PARAMETER_GROUP")
         return ["ParameterGroup": group.json]
     }
 
     mutating func updateParameterGroup(_ input: DaxInput) throws(ServiceFailure) -> JSONValue {
         let index = try self.unusedParameterGroup(input)
         var group = self.parameterGroups[index]
-        let pairs = try input.need("ParameterNameValues", try input.list("ParameterNameValues"))
+        let pairs = try input.require("ParameterNameValues", try input.list("ParameterNameValues"))
         for pair in pairs.map({ DaxInput($0) }) {
             let name = try pair.required("ParameterName")
             guard let value = UInt64(try pair.required("ParameterValue")) else {
-                throw .value("The value of \(name) must be a whole number of milliseconds.")
+                throw .invalidDaxValue("The value of \(name) must be a whole number of milliseconds.")
             }
             switch name {
             case "record-ttl-millis": group.itemMilliseconds = value
             case "query-ttl-millis": group.pageMilliseconds = value
             default:
-                throw .value(
+                throw .invalidDaxValue(
                     "There is no parameter \(name); there are query-ttl-millis and "
                         + "record-ttl-millis."
                 )
             }
         }
         self.parameterGroups[index] = group
-        self.tell("Parameter group updated", of: group.name, "PARAMETER_GROUP")
+        self.logEvent("Parameter group updated", source: group.name, type: "PARAMETER_GROUP")
         return ["ParameterGroup": group.json]
     }
 
     mutating func deleteParameterGroup(_ input: DaxInput) throws(ServiceFailure) -> JSONValue {
         let name = self.parameterGroups.remove(at: try self.unusedParameterGroup(input)).name
-        self.tell("Parameter group deleted", of: name, "PARAMETER_GROUP")
+        self.logEvent("Parameter group deleted", source: name, type: "PARAMETER_GROUP")
         return ["DeletionMessage": .string("Parameter group \(name) has been deleted.")]
     }
 
     func describeParameterGroups(_ input: DaxInput) throws(ServiceFailure) -> JSONValue {
-        let places = try (try input.texts("ParameterGroupNames") ?? []).map(self.parameterGroup)
+        let indices = try (try input.texts("ParameterGroupNames") ?? []).map(self.parameterGroupIndex)
         let chosen = self.parameterGroups.enumerated().filter {
-            places.isEmpty || places.contains($0.offset)
+            indices.isEmpty || indices.contains($0.offset)
         }
         return try input.page("ParameterGroups", chosen.map { ($1.name, $1.json) })
     }
 
     func describeParameters(_ input: DaxInput) throws(ServiceFailure) -> JSONValue {
-        let index = try self.parameterGroup(try input.required("ParameterGroupName"))
-        let isMeant = try input.text("Source") ?? "user" == "user"
-        return try input.page("Parameters", isMeant ? self.parameterGroups[index].parameters : [])
+        let index = try self.parameterGroupIndex(try input.required("ParameterGroupName"))
+        let matchesSource = try input.text("Source") ?? "user" == "user"
+        return try input.page("Parameters", matchesSource ? self.parameterGroups[index].parameters : [])
     }
 
-    func parameterGroup(_ name: String) throws(ServiceFailure) -> Int {
+    func parameterGroupIndex(_ name: String) throws(ServiceFailure) -> Int {
         let index = self.parameterGroups.firstIndex { $0.name == name.lowercased() }
         if let index { return index }
         throw ServiceFailure("ParameterGroupNotFoundFault", "Parameter group \(name) not found.")
     }
 
-    /// As on the service, a group cannot be changed while a cluster has it.
+    /// Returns the index of a modifiable group; as in DAX, a group in use cannot be changed.
     private func unusedParameterGroup(_ input: DaxInput) throws(ServiceFailure) -> Int {
-        let index = try self.parameterGroup(try input.required("ParameterGroupName"))
+        let index = try self.parameterGroupIndex(try input.required("ParameterGroupName"))
         let group = self.parameterGroups[index]
-        guard !group.isFixed else {
-            throw .value("Parameter group \(group.name) cannot be changed; create one of your own.")
+        guard !group.isBuiltIn else {
+            throw .invalidDaxValue("Parameter group \(group.name) cannot be changed; create one of your own.")
         }
         if let user = self.clusters.first(where: { $0.parameterGroup == group.name }) {
-            throw .groupState(
+            throw .invalidGroupState(
                 "Parameter group \(group.name) is in use by cluster \(user.name); give that "
                     + "another one with UpdateCluster."
             )
@@ -155,7 +155,7 @@ extension DaxService {
 }
 
 extension ServiceFailure {
-    static func groupState(_ message: String) -> ServiceFailure {
+    static func invalidGroupState(_ message: String) -> ServiceFailure {
         ServiceFailure("InvalidParameterGroupStateFault", message)
     }
 }

@@ -1,7 +1,7 @@
 import AWSProtocols
 import JSON
 
-/// A record that provisioning asks for; no subnet means anything here.
+/// A subnet group, which is stored for provisioning tools but has no effect.
 struct SubnetGroup: Sendable {
     var name: String
     var description = ""
@@ -9,10 +9,10 @@ struct SubnetGroup: Sendable {
 
     static let standard = SubnetGroup(name: "default", description: "Default subnet group")
 
-    mutating func take(_ input: DaxInput) throws(ServiceFailure) {
+    mutating func merge(_ input: DaxInput) throws(ServiceFailure) {
         self.description = try input.text("Description") ?? self.description
         self.subnets = try input.texts("SubnetIds") ?? self.subnets
-        guard !self.subnets.isEmpty else { throw .value("SubnetIds must name a subnet.") }
+        guard !self.subnets.isEmpty else { throw .invalidDaxValue("SubnetIds must name a subnet.") }
         guard self.subnets.count > DaxQuotas.subnets else { return }
         let message = "A subnet group can have at most \(DaxQuotas.subnets) subnets."
         throw ServiceFailure("SubnetQuotaExceededFault", message)
@@ -45,7 +45,7 @@ extension DaxService {
     mutating func createSubnetGroup(_ input: DaxInput) throws(ServiceFailure) -> JSONValue {
         let name = try input.identifier("SubnetGroupName", of: "Subnet group", max: 255)
         var group = SubnetGroup(name: name)
-        try group.take(input)
+        try group.merge(input)
         guard !self.subnetGroups.contains(where: { $0.name == name }) else {
             let message = "Subnet group \(name) already exists."
             throw ServiceFailure("SubnetGroupAlreadyExistsFault", message)
@@ -55,48 +55,48 @@ extension DaxService {
             throw ServiceFailure("SubnetGroupQuotaExceededFault", message)
         }
         self.subnetGroups.append(group)
-        self.tell("Subnet group created", of: name, "SUBNET_GROUP")
+        self.logEvent("Subnet group created", source: name, type: "SUBNET_GROUP")
         return ["SubnetGroup": self.json(group)]
     }
 
     mutating func updateSubnetGroup(_ input: DaxInput) throws(ServiceFailure) -> JSONValue {
-        let index = try self.ownSubnetGroup(input)
-        try self.subnetGroups[index].take(input)
-        self.tell("Subnet group updated", of: self.subnetGroups[index].name, "SUBNET_GROUP")
+        let index = try self.customSubnetGroupIndex(input)
+        try self.subnetGroups[index].merge(input)
+        self.logEvent("Subnet group updated", source: self.subnetGroups[index].name, type: "SUBNET_GROUP")
         return ["SubnetGroup": self.json(self.subnetGroups[index])]
     }
 
     mutating func deleteSubnetGroup(_ input: DaxInput) throws(ServiceFailure) -> JSONValue {
-        let name = self.subnetGroups.remove(at: try self.ownSubnetGroup(input)).name
+        let name = self.subnetGroups.remove(at: try self.customSubnetGroupIndex(input)).name
         if let user = self.clusters.first(where: { $0.subnetGroup == name }) {
             let message = "Subnet group \(name) is in use by cluster \(user.name)."
             throw ServiceFailure("SubnetGroupInUseFault", message)
         }
-        self.tell("Subnet group deleted", of: name, "SUBNET_GROUP")
+        self.logEvent("Subnet group deleted", source: name, type: "SUBNET_GROUP")
         return ["DeletionMessage": .string("Subnet group \(name) has been deleted.")]
     }
 
     func describeSubnetGroups(_ input: DaxInput) throws(ServiceFailure) -> JSONValue {
-        let places = try (try input.texts("SubnetGroupNames") ?? []).map(self.subnetGroup)
+        let indices = try (try input.texts("SubnetGroupNames") ?? []).map(self.subnetGroupIndex)
         let chosen = self.subnetGroups.enumerated().filter {
-            places.isEmpty || places.contains($0.offset)
+            indices.isEmpty || indices.contains($0.offset)
         }
         return try input.page("SubnetGroups", chosen.map { ($1.name, self.json($1)) })
     }
 
-    func subnetGroup(_ name: String) throws(ServiceFailure) -> Int {
+    func subnetGroupIndex(_ name: String) throws(ServiceFailure) -> Int {
         let index = self.subnetGroups.firstIndex { $0.name == name.lowercased() }
         if let index { return index }
         throw ServiceFailure("SubnetGroupNotFoundFault", "Subnet group \(name) not found.")
     }
 
-    private func ownSubnetGroup(_ input: DaxInput) throws(ServiceFailure) -> Int {
-        let index = try self.subnetGroup(try input.required("SubnetGroupName"))
-        guard index > 0 else { throw .value("The default subnet group cannot be changed.") }
+    private func customSubnetGroupIndex(_ input: DaxInput) throws(ServiceFailure) -> Int {
+        let index = try self.subnetGroupIndex(try input.required("SubnetGroupName"))
+        guard index > 0 else { throw .invalidDaxValue("The default subnet group cannot be changed.") }
         return index
     }
 
     private func json(_ group: SubnetGroup) -> JSONValue {
-        group.json(in: self.region, zones: self.sight.zones)
+        group.json(in: self.region, zones: self.hostState.zones)
     }
 }

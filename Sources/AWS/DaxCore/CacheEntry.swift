@@ -2,7 +2,7 @@ public import DataModel
 public import DynamoAPI
 public import Primitives
 
-/// What an entry is found by.
+/// The key of a cache entry.
 public struct CacheKey: Hashable, Sendable {
     public let table: String
     public let isPage: Bool
@@ -17,8 +17,8 @@ public struct CacheKey: Hashable, Sendable {
         self.bytes = bytes
     }
 
-    /// As it is kept: see ``Item/tight``.
-    var tight: CacheKey { self.isPage ? self : CacheKey(self.table, key: self.attributes.tight) }
+    /// The key in its stored form; see ``Item/compacted``.
+    var compacted: CacheKey { self.isPage ? self : CacheKey(self.table, key: self.attributes.compacted) }
 
     /// The key attributes of an item.
     public var attributes: Item {
@@ -32,40 +32,40 @@ public struct CacheKey: Hashable, Sendable {
     }
 }
 
-/// What the database has said once.
+/// A cached database response.
 public struct CacheEntry: Equatable, Sendable {
     public enum Content: Equatable, Sendable {
-        /// Nil: there is no such item.
+        /// An item, or nil if it does not exist.
         case item(Item?)
-        /// With the capacity that it took.
+        /// A Query or Scan page, with its consumed capacity.
         indirect case page(PageResponse)
     }
 
     public let content: Content
-    public let note: VersionNote?
-    /// When the database was asked, not when it answered: a slow answer is old when it comes.
+    public let version: ItemVersionInfo?
+    /// The time at which the request was sent, so that a slow response has already aged on arrival.
     ///
-    /// The nodes of a cache share a machine, and so its monotonic clock.
-    public internal(set) var born: Instant
+    /// All nodes of a cache run on one machine and share its monotonic clock.
+    public internal(set) var createdAt: Instant
 
-    init(_ content: Content, note: VersionNote? = nil, born: Instant) {
+    init(_ content: Content, version: ItemVersionInfo? = nil, createdAt: Instant) {
         switch content {
-        case .item(let item): self.content = .item(item?.tight)
+        case .item(let item): self.content = .item(item?.compacted)
         case .page(var page):
-            page.items = page.items?.map(\.tight)
-            page.lastEvaluatedKey = page.lastEvaluatedKey?.tight
+            page.items = page.items?.map(\.compacted)
+            page.lastEvaluatedKey = page.lastEvaluatedKey?.compacted
             self.content = .page(page)
         }
-        // What a write has replaced is nothing that a later read has seen.
-        self.note = note.map { VersionNote(stamp: $0.stamp, write: $0.write) }
-        self.born = born
+        // Drop the version that a write replaced, because later reads do not observe it.
+        self.version = version.map { ItemVersionInfo(timestamp: $0.timestamp, write: $0.write) }
+        self.createdAt = createdAt
     }
 
     public var item: Item? { if case .item(let item) = self.content { item } else { nil } }
 
     var bytes: Int {
         switch self.content {
-        case .item(let item): (item?.bytes.count ?? 0) + (self.note?.write?.count ?? 0)
+        case .item(let item): (item?.bytes.count ?? 0) + (self.version?.write?.count ?? 0)
         case .page(let page):
             (page.items ?? []).reduce(page.lastEvaluatedKey?.bytes.count ?? 0) {
                 $0 + $1.bytes.count + Self.arrayOverheadBytes
@@ -75,7 +75,7 @@ public struct CacheEntry: Equatable, Sendable {
 
     private static let arrayOverheadBytes = 56
 
-    /// What the database would charge for reading it again.
+    /// The capacity that reading the entry from the database would consume.
     var halfUnits: Int {
         switch self.content {
         case .item(let item): Capacity.readHalfUnits(bytes: item?.size ?? 0, isConsistent: false)
@@ -85,8 +85,8 @@ public struct CacheEntry: Equatable, Sendable {
 }
 
 extension Item {
-    /// Without the room that its reader has reserved, which would be kept and not counted.
-    fileprivate var tight: Item {
+    /// A copy without spare buffer capacity, which the cache would retain but not account for.
+    fileprivate var compacted: Item {
         guard self.bytes.capacity > self.bytes.count + 16 else { return self }
         return Item(trusted: self.bytes.withUnsafeBufferPointer { Array($0) })
     }

@@ -2,40 +2,41 @@ public import DataModel
 public import DynamoAPI
 public import Primitives
 
-/// What happens to a node of a cache.
+/// An input to a cache node.
 public enum CacheEvent: Sendable {
-    /// The number is the host's, and comes back with the one answer.
+    /// A client request, with a host-assigned ID that its single response carries.
     case request(UInt64, CacheRequest)
-    /// The end of an ask; one whose fate is unknown ends with an internal error.
-    case answered(UInt64, CacheReply)
-    /// The other end of an ask: it had certainly no effect, and no answer.
-    case unreached(UInt64)
-    /// Those of one sender come in order; a stream that breaks loses its last ones.
+    /// The response to an outgoing request; an unknown outcome arrives as an internal error.
+    case response(UInt64, CacheReply)
+    /// An outgoing request got no response and definitely had no effect.
+    case undelivered(UInt64)
+    /// A peer's message; each sender's messages arrive in order, but a broken stream loses its
+    /// tail.
     case message(CacheMessage, from: Int)
     /// The stream from that node has ended.
     case disconnected(Int)
     case tick
-    /// All nodes shall forget a table, or everything.
+    /// A request that all nodes drop one table's entries, or all entries if nil.
     case flush(String?)
-    /// The places of all nodes, this one's too.
+    /// The positions of all nodes, including this one.
     case members([Int])
     case settings(CacheSettings)
 }
 
-/// What a node of a cache wants done, in order.
+/// An action that a cache node's host must perform, in order.
 public enum CacheEffect: Sendable {
-    case answer(UInt64, CacheReply)
-    /// Of the node at a place, or else of the database; the host ends each ask, once.
-    case ask(UInt64, Operation, of: Int?)
+    case respond(UInt64, CacheReply)
+    /// Sends a request to a peer, or to the database if nil; the host completes it exactly once.
+    case sendRequest(UInt64, Operation, of: Int?)
     case send(CacheMessage, to: Int)
 }
 
 /// A client's operation on items.
 public struct CacheRequest: Sendable {
     public var operation: Operation
-    /// Of the tables in ``tablesWithPuts(of:)``: a put does not say which attributes are its key.
+    /// The key schemas of the tables in ``tablesWithPuts(of:)``, needed to extract a put's key.
     public var schemas: [String: KeySchema]
-    /// Another node has handed it on, and it goes no further.
+    /// Whether another node forwarded the request, in which case it is not forwarded again.
     public var isForwarded: Bool
 
     public init(_ operation: Operation, schemas: [String: KeySchema], isForwarded: Bool = false) {
@@ -44,29 +45,30 @@ public struct CacheRequest: Sendable {
         self.isForwarded = isForwarded
     }
 
-    /// The tables whose keys must be known; nil for an operation that is not for a cache.
+    /// Returns the tables whose key schemas are needed, or nil if the cache does not support the
+    /// operation.
     public static func tablesWithPuts(of operation: Operation) -> [String]? {
         switch operation {
         case .getItem, .batchGetItem, .query, .scan, .transactGetItems: []
         case .write, .batchWriteItem, .transactWriteItems:
             operation.writes.filter(\.isPut).map(\.table)
-        case .statement, .table, .stream, .load, .answered, .searchVectors: nil
+        case .statement, .table, .stream, .load, .immediate, .searchVectors: nil
         }
     }
 }
 
-/// An answer of the database or of a cache.
+/// A response from the database or a cache node.
 public struct CacheReply: Sendable {
     public enum Source: Equatable, Sendable {
-        /// With the age of the oldest entry in it.
+        /// A cache hit, with the age of its oldest entry.
         case hit(age: Nanoseconds)
         case miss
         /// A write, a strong read, or an error.
         case pass
     }
 
-    /// An answer as it came over HTTP.
-    public struct Verbatim: Sendable {
+    /// A response as received over HTTP.
+    public struct RawResponse: Sendable {
         public var status: Int
         public var versionLines: [UInt8]
         public var body: [UInt8]
@@ -81,26 +83,26 @@ public struct CacheReply: Sendable {
     public var outcome: Result<OperationResponse, ServiceError> {
         didSet { self.verbatim = nil }
     }
-    /// Of the one item that was read or written, where the database has told.
-    public var note: VersionNote?
+    /// The version of the single item that was read or written, if the database reported it.
+    public var version: ItemVersionInfo?
     public var source: Source
-    /// For as long as the outcome is what came.
-    public var verbatim: Verbatim?
+    /// The original response, which is cleared when `outcome` changes.
+    public var verbatim: RawResponse?
 
     public init(
         _ outcome: Result<OperationResponse, ServiceError>,
-        note: VersionNote? = nil,
+        version: ItemVersionInfo? = nil,
         source: Source = .pass
     ) {
         self.outcome = outcome
-        self.note = note
+        self.version = version
         self.source = source
     }
 
     var response: OperationResponse? { try? self.outcome.get() }
 
-    /// An error after which a write may have happened, or still may.
-    var isUnknown: Bool {
+    /// Whether the reply is an error after which the write may have happened or may still happen.
+    var isOutcomeUnknown: Bool {
         guard case .failure(let error) = self.outcome else { return false }
         return error.kind.status >= 500 || error.kind == .transactionInProgress
     }

@@ -3,16 +3,16 @@ import DynamoAPI
 import GlobalReplication
 public import Primitives
 
-/// What the nodes of a cache tell each other; without a change it is a heartbeat.
+/// A message between cache nodes, which is a heartbeat if it carries no change.
 public struct CacheMessage: Equatable, Sendable {
     public enum Change: Equatable, Sendable {
         case store(CacheKey, CacheEntry)
         case drop([CacheKey])
-        /// A table, or everything.
+        /// Drops one table's entries, or all entries if nil.
         case flush(String?)
     }
 
-    /// How far a node has followed which primary.
+    /// A node's position in a primary's stream of changes.
     struct Position: Equatable {
         var term: UInt64 = 0
         var primary: Int?
@@ -20,16 +20,16 @@ public struct CacheMessage: Equatable, Sendable {
     }
 
     public var term: UInt64
-    /// As the sender sees it.
+    /// The primary, according to the sender.
     public var primary: Int?
-    /// Of a primary: how many changes it has sent in its term before this message.
+    /// The number of changes that a sending primary has previously sent in its term.
     public var sequence: UInt64
-    /// Of a primary that has sent none yet: where it stood when it took over.
+    /// A new primary's position at takeover, included until it has sent a change.
     var origin: Position?
     public var change: Change?
 }
 
-/// The nodes of a cache are one binary, and keep nothing: so these bytes have no format's number.
+/// The wire encoding, which is unversioned because all nodes run one binary and persist nothing.
 extension CacheMessage {
     public var encoded: [UInt8] {
         var writer = ByteWriter(reserving: 256)
@@ -88,13 +88,13 @@ extension ByteWriter {
     }
 
     fileprivate mutating func entry(_ entry: CacheEntry) {
-        self.varint(entry.born.nanoseconds)
-        self.optional(entry.note) { writer, note in
-            writer.optional(note.stamp) {
+        self.varint(entry.createdAt.nanoseconds)
+        self.optional(entry.version) { writer, version in
+            writer.optional(version.timestamp) {
                 $0.u64($1.time)
                 $0.u8($1.region.rank)
             }
-            writer.optional(note.write) { $0.block($1) }
+            writer.optional(version.write) { $0.block($1) }
         }
         switch entry.content {
         case .item(let item): self.optional(item) { $0.block($1.bytes) }
@@ -109,8 +109,8 @@ extension ByteWriter {
 }
 
 extension ByteReader {
-    /// A number to which others can be added.
-    fileprivate mutating func small(below bound: UInt64 = 1 << 62) throws(DecodingError) -> UInt64 {
+    /// Reads a varint that is small enough for later additions not to overflow.
+    fileprivate mutating func boundedVarint(below bound: UInt64 = 1 << 62) throws(DecodingError) -> UInt64 {
         let number = try self.varint()
         guard number < bound else { throw DecodingError(offset: self.offset) }
         return number
@@ -118,9 +118,9 @@ extension ByteReader {
 
     fileprivate mutating func position() throws(DecodingError) -> CacheMessage.Position {
         CacheMessage.Position(
-            term: try self.small(),
+            term: try self.boundedVarint(),
             primary: try self.optionalVarint().map { Int(clamping: $0) },
-            sequence: try self.small()
+            sequence: try self.boundedVarint()
         )
     }
 
@@ -131,18 +131,18 @@ extension ByteReader {
     }
 
     fileprivate mutating func entry(of key: CacheKey) throws(DecodingError) -> CacheEntry {
-        let born = Instant(nanoseconds: try self.small())
-        var note: VersionNote?
+        let createdAt = Instant(nanoseconds: try self.boundedVarint())
+        var version: ItemVersionInfo?
         if try self.bool() {
-            let stamp =
-                try self.bool() ? Stamp(time: try self.u64(), region: RegionID(try self.u8())) : nil
-            note = VersionNote(stamp: stamp, write: try self.optionalBlock())
+            let timestamp =
+                try self.bool() ? HybridTimestamp(time: try self.u64(), region: RegionID(try self.u8())) : nil
+            version = ItemVersionInfo(timestamp: timestamp, write: try self.optionalBlock())
         }
         guard key.isPage else {
             return CacheEntry(
                 .item(try self.bool() ? try self.item() : nil),
-                note: note,
-                born: born
+                version: version,
+                createdAt: createdAt
             )
         }
         let items =
@@ -150,16 +150,16 @@ extension ByteReader {
             ? try self.list { (reader) throws(DecodingError) in try reader.item() } : nil
         var page = PageResponse(
             items: items,
-            count: try self.figure(),
-            scannedCount: try self.figure()
+            count: try self.metric(),
+            scannedCount: try self.metric()
         )
-        page.consumed = ConsumedCapacity(table: key.table, halfUnits: try self.figure())
+        page.consumed = ConsumedCapacity(table: key.table, halfUnits: try self.metric())
         page.lastEvaluatedKey = try self.bool() ? try self.item() : nil
-        return CacheEntry(.page(page), born: born)
+        return CacheEntry(.page(page), createdAt: createdAt)
     }
 
-    private mutating func figure() throws(DecodingError) -> Int {
-        Int(try self.small(below: 1 << 31))
+    private mutating func metric() throws(DecodingError) -> Int {
+        Int(try self.boundedVarint(below: 1 << 31))
     }
 
     private mutating func item() throws(DecodingError) -> Item {

@@ -1,59 +1,59 @@
 import DataModel
 import DynamoAPI
 
-/// Strong reads of items that were written to nobody knows what.
+/// Strongly consistent reads of items whose value after a write is unknown.
 ///
-/// Left to the next miss, such an item could be read at a replica that lacks the write.
+/// If left to the next cache miss, such an item could be read from a replica that lacks the write.
 extension CacheNode {
-    /// Reads those keys of an ask that are owed a read and no longer being written.
+    /// Rereads the keys of a completed request that need a refresh and have no write in flight.
     ///
-    /// The `answering` request is answered after that, or at once when there is nothing to read.
+    /// The `thenRespond` reply is sent afterwards, or immediately if there is nothing to read.
     mutating func refresh(
-        after end: End,
+        after completion: Completion,
         isSingle: Bool,
-        answering: (id: UInt64, reply: CacheReply)?,
+        thenRespond: (id: UInt64, reply: CacheReply)?,
         into effects: inout [CacheEffect]
     ) {
         var keys: [CacheKey] = []
-        for (key, _) in end.keys where !self.isWritten(key) {
-            if self.owed.remove(key) != nil { keys.append(key) }
+        for (key, _) in completion.keys where !self.hasWriteInFlight(key) {
+            if self.keysToRefresh.remove(key) != nil { keys.append(key) }
         }
         guard !keys.isEmpty, self.isPrimary, self.refreshes < CacheLimits.refreshesMax else {
-            if let answering { effects.append(.answer(answering.id, answering.reply)) }
+            if let thenRespond { effects.append(.respond(thenRespond.id, thenRespond.reply)) }
             return
         }
         var get = GetItemRequest(table: keys[0].table, key: keys[0].attributes)
         get.consistentRead = true
         let gets = keys.map { TransactGet(table: $0.table, key: $0.attributes) }
         let operation: Operation = isSingle ? .getItem(get) : .transactGetItems(.init(gets: gets))
-        var errand = Errand(
-            purpose: .refresh(then: answering?.reply),
-            request: answering?.id,
-            sentAt: end.now
+        var task = PendingTask(
+            purpose: .refresh(then: thenRespond?.reply),
+            request: thenRespond?.id,
+            sentAt: completion.now
         )
-        errand.tickets = keys.map { self.shared.watch.begin($0, isWrite: false) }
+        task.tickets = keys.map { self.shared.inFlight.begin($0, isWrite: false) }
         self.refreshes += 1
-        self.ask(operation.tellingVersions(), errand, into: &effects)
+        self.sendRequest(operation.reportingVersions(), task: task, into: &effects)
     }
 
-    mutating func refreshed(_ end: End, _ reply: CacheReply, into effects: inout [CacheEffect]) {
+    mutating func completeRefresh(_ completion: Completion, _ reply: CacheReply, into effects: inout [CacheEffect]) {
         self.refreshes -= 1
-        var read: [(item: Item?, note: VersionNote?)] = []
-        if case .getItem(let response) = reply.response { read = [(response.item, reply.note)] }
+        var read: [(item: Item?, note: ItemVersionInfo?)] = []
+        if case .getItem(let response) = reply.response { read = [(response.item, reply.version)] }
         if case .transactGetItems(let response) = reply.response {
-            read = response.items.enumerated().map { place, item in
-                (item, place < response.notes.count ? response.notes[place] : nil)
+            read = response.items.enumerated().map { index, item in
+                (item, index < response.versions.count ? response.versions[index] : nil)
             }
         }
-        for (asked, found) in zip(end.keys, read) {
-            guard asked.isCurrent else {
-                // The write that has met it may be refused, and then stores nothing either.
-                self.owed.insert(asked.key)
+        for (requested, found) in zip(completion.keys, read) {
+            guard requested.isCurrent else {
+                // Refresh again, because the overlapping write may be rejected and cache nothing.
+                self.keysToRefresh.insert(requested.key)
                 continue
             }
-            let entry = CacheEntry(.item(found.item), note: found.note, born: end.sentAt)
-            self.shared.publish(.store(asked.key, entry), into: &effects)
+            let entry = CacheEntry(.item(found.item), version: found.note, createdAt: completion.sentAt)
+            self.shared.publish(.store(requested.key, entry), into: &effects)
         }
-        self.refresh(after: end, isSingle: end.keys.count == 1, answering: nil, into: &effects)
+        self.refresh(after: completion, isSingle: completion.keys.count == 1, thenRespond: nil, into: &effects)
     }
 }

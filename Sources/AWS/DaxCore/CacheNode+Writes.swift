@@ -2,97 +2,100 @@ import DataModel
 import DynamoAPI
 import Primitives
 
-/// Writes: the database first, then the items of the cache, then the answer; never its pages.
+/// Write-through, which updates the database, then the item cache, and then responds.
+///
+/// Writes never update the query cache.
 extension CacheNode {
-    mutating func write(_ call: Call, into effects: inout [CacheEffect]) {
-        if let place = self.superior(for: call) {
-            return self.forward(call, to: place, into: &effects)
+    mutating func write(_ call: ClientCall, into effects: inout [CacheEffect]) {
+        if let position = self.forwardingTarget(for: call) {
+            return self.forward(call, to: position, into: &effects)
         }
-        var operation = call.request.operation.tellingVersions()
-        if case .write(var write) = operation, write.isUpdate, write.terms.returnValues == .none {
-            write.terms.returnValues = .allNew
+        var operation = call.request.operation.reportingVersions()
+        if case .write(var write) = operation, write.isUpdate, write.options.returnValues == .none {
+            write.options.returnValues = .allNew
             operation = .write(write)
         }
         let keys = call.request.writtenKeys
-        // If this node dies before the answer, no other shall go on serving what was there.
-        self.shared.tell(.drop(keys), into: &effects)
-        var errand = Errand(
+        // Invalidate the peers first, so that none serves the old value if this node crashes
+        // mid-write.
+        self.shared.broadcast(.drop(keys), into: &effects)
+        var task = PendingTask(
             purpose: .write(call.request.operation),
             request: call.id,
             sentAt: call.now
         )
-        errand.tickets = keys.map { self.shared.watch.begin($0, isWrite: true) }
-        self.ask(operation, errand, into: &effects)
+        task.tickets = keys.map { self.shared.inFlight.begin($0, isWrite: true) }
+        self.sendRequest(operation, task: task, into: &effects)
     }
 
-    /// The primary may have made a write, and not have told of it.
-    mutating func doubt(_ request: CacheRequest, into effects: inout [CacheEffect]) {
+    /// Invalidates keys that the primary may have written without publishing the change.
+    mutating func invalidateWrittenKeys(_ request: CacheRequest, into effects: inout [CacheEffect]) {
         let keys = request.writtenKeys
-        for key in keys { self.shared.watch.disturb(key) }
+        for key in keys { self.shared.inFlight.invalidate(key) }
         if !keys.isEmpty { self.shared.publish(.drop(keys), into: &effects) }
     }
 
-    mutating func written(
+    mutating func completeWrite(
         _ operation: Operation,
-        _ end: End,
-        _ answer: CacheReply,
+        _ completion: Completion,
+        _ databaseReply: CacheReply,
         into effects: inout [CacheEffect]
     ) {
-        var reply = answer
-        var doubtful: [CacheKey] = []
-        for (write, asked) in zip(operation.writes, end.keys) {
-            guard let fate = self.fate(of: write, in: operation, answer) else { continue }
-            if answer.response != nil { self.shared.figures.add(1, to: \.writes, of: write.table) }
-            if case .known(let item) = fate, asked.isCurrent || self.bug == .cacheLastAnswerWins {
-                let entry = CacheEntry(.item(item), note: answer.note, born: end.sentAt)
-                self.shared.publish(.store(asked.key, entry), into: &effects)
-                self.owed.remove(asked.key)
+        var reply = databaseReply
+        var invalidated: [CacheKey] = []
+        for (write, requested) in zip(operation.writes, completion.keys) {
+            guard let outcome = self.writeOutcome(of: write, in: operation, databaseReply) else { continue }
+            if databaseReply.response != nil { self.shared.metrics.add(1, to: \.writes, of: write.table) }
+            if case .known(let item) = outcome, requested.isCurrent || self.bug == .cacheLastAnswerWins {
+                let entry = CacheEntry(.item(item), version: databaseReply.version, createdAt: completion.sentAt)
+                self.shared.publish(.store(requested.key, entry), into: &effects)
+                self.keysToRefresh.remove(requested.key)
             } else {
-                doubtful.append(asked.key)
-                if answer.response != nil { self.owed.insert(asked.key) }
+                invalidated.append(requested.key)
+                if databaseReply.response != nil { self.keysToRefresh.insert(requested.key) }
             }
         }
-        if case .write(let write) = operation, write.terms.returnValues == .none,
-            case .itemChanged(var response) = answer.response, response.attributes != nil
+        if case .write(let write) = operation, write.options.returnValues == .none,
+            case .itemChanged(var response) = databaseReply.response, response.attributes != nil
         {
             response.attributes = nil
             reply.outcome = .success(.itemChanged(response))
         }
-        if !doubtful.isEmpty { self.shared.publish(.drop(doubtful), into: &effects) }
-        var waiting: (id: UInt64, reply: CacheReply)? = end.request.map { ($0, reply) }
+        if !invalidated.isEmpty { self.shared.publish(.drop(invalidated), into: &effects) }
+        var waiting: (id: UInt64, reply: CacheReply)? = completion.request.map { ($0, reply) }
         let isSingle = if case .write = operation { true } else { false }
-        // A transaction is answered first, as by the service; so is a batch.
-        if !isSingle, let (id, reply) = waiting.take() { effects.append(.answer(id, reply)) }
-        self.refresh(after: end, isSingle: isSingle, answering: waiting, into: &effects)
+        // As in DAX, a transaction gets its response before the refresh. So does a batch.
+        if !isSingle, let (id, reply) = waiting.take() { effects.append(.respond(id, reply)) }
+        self.refresh(after: completion, isSingle: isSingle, thenRespond: waiting, into: &effects)
     }
 
-    private enum Fate {
-        /// The item as the write has left it.
+    private enum WriteOutcome {
+        /// The item after the write, or nil if it was deleted.
         case known(Item?)
         case unknown
     }
 
-    /// Nil when the write has certainly changed nothing.
-    private func fate(of write: ItemWrite, in operation: Operation, _ reply: CacheReply) -> Fate? {
+    /// Returns a write's effect on its item, or nil if it definitely changed nothing.
+    private func writeOutcome(of write: ItemWrite, in operation: Operation, _ reply: CacheReply) -> WriteOutcome? {
         if case .failure(let error) = reply.outcome {
             if self.bug == .cacheStoresRefusedWrite, error.kind == .conditionalCheckFailed,
                 write.isPut
             {
                 return .known(write.key)
             }
-            // A batch may be refused when a part of it is done.
+            // A rejected batch may have been partially applied.
             if case .batchWriteItem = operation, error.kind != .validation { return .unknown }
-            return reply.isUnknown ? .unknown : nil
+            return reply.isOutcomeUnknown ? .unknown : nil
         }
         if case .batchWriteItem(let response) = reply.response {
             let left = response.unprocessed.first { $0.table == write.table }?.writes ?? []
             if left.contains(write.isPut ? .put(write.key) : .delete(key: write.key)) { return nil }
         }
-        // One that is repeated by its token may be long ago.
+        // An idempotent retry may report a transaction that committed long ago.
         if case .transactWriteItems = operation { return .unknown }
         if write.isPut { return .known(write.key) }
         guard write.isUpdate else { return .known(nil) }
-        guard write.terms.returnValues == .none || write.terms.returnValues == .allNew,
+        guard write.options.returnValues == .none || write.options.returnValues == .allNew,
             case .itemChanged(let response) = reply.response, let item = response.attributes
         else { return .unknown }
         return .known(item)
@@ -100,7 +103,7 @@ extension CacheNode {
 }
 
 extension CacheRequest {
-    /// One for each of the operation's ``Operation/writes``.
+    /// The cache key of each of the operation's ``Operation/writes``.
     fileprivate var writtenKeys: [CacheKey] {
         self.operation.writes.map { write in
             guard write.isPut else { return CacheKey(write.table, key: write.key) }
@@ -113,7 +116,7 @@ extension CacheRequest {
 }
 
 extension Operation {
-    /// What may change an item; a transaction's checks do not.
+    /// The actions that may change an item, excluding a transaction's condition checks.
     var writes: [ItemWrite] {
         switch self {
         case .write(let write): [write]
@@ -129,7 +132,7 @@ extension Operation {
                 }
             }
         case .getItem, .batchGetItem, .query, .scan, .transactGetItems, .statement, .table, .stream,
-            .load, .answered, .searchVectors:
+            .load, .immediate, .searchVectors:
             []
         }
     }

@@ -1,140 +1,140 @@
 import DynamoAPI
 public import Primitives
 
-/// One node of a cache in front of a region, by the rules of DAX.
+/// One node of a DAX-compatible cache in front of a region.
 ///
-/// A replica answers hits, and hands misses and writes to the primary. Without a primary it asks
-/// the database itself and stores nothing.
+/// A replica serves hits and forwards misses and writes to the primary. Without a primary, it calls
+/// the database itself and caches nothing.
 public struct CacheNode: Sendable {
-    /// An ask that is under way, and what follows from its answer.
-    struct Errand {
+    /// An outgoing request in flight, with the state needed to handle its response.
+    struct PendingTask {
         enum Purpose {
             case forwarded(CacheRequest, to: Int)
             case passed(tables: [String])
-            case item(Projection)
-            case batch(BatchRead)
+            case item(CacheProjection)
+            case batch(CachedBatchRead)
             case page(tellsCapacity: Bool)
             case write(Operation)
-            /// The write's answer may wait for it.
+            /// A refresh read, with the write's reply if that must wait for it.
             case refresh(then: CacheReply?)
         }
 
         var purpose: Purpose
         var request: UInt64?
-        var tickets: [KeyWatch.Ticket] = []
+        var tickets: [InFlightKeyMonitor.Ticket] = []
         var sentAt: Instant
     }
 
-    var shared: SharedStore
-    private var errands: [UInt64: Errand] = [:]
-    private var nextAsk: UInt64 = 0
-    /// Keys that are being written, and are read strongly when that ends.
-    var owed: Set<CacheKey> = []
+    var shared: ReplicatedCacheStore
+    private var pendingTasks: [UInt64: PendingTask] = [:]
+    private var nextTaskID: UInt64 = 0
+    /// The keys that need a strongly consistent read once their writes complete.
+    var keysToRefresh: Set<CacheKey> = []
     var refreshes = 0
 
-    public init(place: Int, members: [Int], settings: CacheSettings, now: Instant) {
-        self.shared = SharedStore(Election(place: place, members: members, now: now), settings)
+    public init(position: Int, members: [Int], settings: CacheSettings, now: Instant) {
+        self.shared = ReplicatedCacheStore(CachePrimaryElection(position: position, members: members, now: now), settings)
     }
 
     public var store: CacheStore { self.shared.store }
-    public var figures: CacheFigures { self.shared.figures }
+    public var metrics: DaxNodeMetrics { self.shared.metrics }
     public var term: UInt64 { self.shared.election.term }
     public var primary: Int? { self.shared.election.primary }
     public var isPrimary: Bool { self.shared.election.isPrimary }
-    /// The places of this node and of those that it hears.
-    public var living: [Int] { self.shared.election.living }
-    public var asksUnderWay: Int { self.errands.count }
+    /// The positions of this node and its live peers.
+    public var liveNodes: [Int] { self.shared.election.liveNodes }
+    public var requestsInFlight: Int { self.pendingTasks.count }
     var bug: Bug? { self.shared.store.settings.bug }
 
-    /// Whether a write of the item is under way at this node.
-    public func isWritten(_ key: CacheKey) -> Bool { self.shared.watch.isWritten(key) }
+    /// Returns whether this node has a write of the item in flight.
+    public func hasWriteInFlight(_ key: CacheKey) -> Bool { self.shared.inFlight.hasWriteInFlight(key) }
 
     public mutating func step(_ event: CacheEvent, now: Instant, into effects: inout [CacheEffect])
     {
         let primary = self.primary
         switch event {
-        case .request(let id, let request): self.take(id, request, now: now, into: &effects)
-        case .answered(let ask, let reply): self.end(ask, reply, now: now, into: &effects)
-        case .unreached(let ask): self.end(ask, nil, now: now, into: &effects)
+        case .request(let id, let request): self.handleRequest(id, request, now: now, into: &effects)
+        case .response(let taskID, let reply): self.completeTask(taskID, response: reply, now: now, into: &effects)
+        case .undelivered(let taskID): self.completeTask(taskID, response: nil, now: now, into: &effects)
         case .message(let message, let sender):
             self.shared.receive(message, from: sender, now: now, into: &effects)
-        case .disconnected(let place): self.shared.elect(into: &effects) { $0.lose(place) }
-        case .members(let places): self.shared.elect(into: &effects) { $0.members = places }
+        case .disconnected(let position): self.shared.updateElection(into: &effects) { $0.markDead(position) }
+        case .members(let positions): self.shared.updateElection(into: &effects) { $0.members = positions }
         case .tick:
-            self.shared.elect(into: &effects) { $0.tick(now: now) }
-            self.shared.tell(nil, into: &effects)
+            self.shared.updateElection(into: &effects) { $0.tick(now: now) }
+            self.shared.broadcast(nil, into: &effects)
             self.shared.store.sweep(now: now)
         case .flush(let table): self.shared.publish(.flush(table), into: &effects)
         case .settings(let settings): self.shared.store.settings = settings
         }
-        if self.primary != primary { self.takeBack(now: now, into: &effects) }
+        if self.primary != primary { self.reclaimForwarded(now: now, into: &effects) }
     }
 
-    /// What does not hold, in words; walks over all entries.
+    /// Scans all entries and describes each violated invariant.
     public func checkInvariants() -> [String] {
-        let isWatchLeft =
-            self.errands.isEmpty
-            && (!self.shared.watch.isEmpty || self.refreshes != 0 || !self.owed.isEmpty)
-        return self.store.checkInvariants() + (isWatchLeft ? ["a key is watched for nobody"] : [])
+        let hasLeakedKeys =
+            self.pendingTasks.isEmpty
+            && (!self.shared.inFlight.isEmpty || self.refreshes != 0 || !self.keysToRefresh.isEmpty)
+        return self.store.checkInvariants() + (hasLeakedKeys ? ["a key is watched for nobody"] : [])
     }
 
-    private mutating func take(
+    private mutating func handleRequest(
         _ id: UInt64,
         _ request: CacheRequest,
         now: Instant,
         into effects: inout [CacheEffect]
     ) {
-        let call = Call(id: id, request: request, now: now)
+        let call = ClientCall(id: id, request: request, now: now)
         switch request.operation {
         case .getItem(let get): self.read(get, call, into: &effects)
         case .batchGetItem(let batch): self.read(batch, call, into: &effects)
         case .query, .scan: self.readPage(call, into: &effects)
         case .write, .batchWriteItem, .transactWriteItems: self.write(call, into: &effects)
-        case .transactGetItems(let read): self.pass(call, read.gets.map(\.table), into: &effects)
-        case .statement, .table, .stream, .load, .answered, .searchVectors:
-            self.pass(call, [], into: &effects)
+        case .transactGetItems(let read): self.passThrough(call, read.gets.map(\.table), into: &effects)
+        case .statement, .table, .stream, .load, .immediate, .searchVectors:
+            self.passThrough(call, [], into: &effects)
         }
     }
 
-    /// A request while it is taken in.
-    struct Call {
+    /// A client request that is being handled.
+    struct ClientCall {
         let id: UInt64
         let request: CacheRequest
         let now: Instant
     }
 
-    // MARK: Asks
+    // MARK: Outgoing requests
 
-    /// Has the database answer, and learns nothing from it.
-    mutating func pass(_ call: Call, _ tables: [String], into effects: inout [CacheEffect]) {
-        let errand = Errand(purpose: .passed(tables: tables), request: call.id, sentAt: call.now)
-        self.ask(call.request.operation, errand, into: &effects)
+    /// Sends a request to the database without caching the response.
+    mutating func passThrough(_ call: ClientCall, _ tables: [String], into effects: inout [CacheEffect]) {
+        let task = PendingTask(purpose: .passed(tables: tables), request: call.id, sentAt: call.now)
+        self.sendRequest(call.request.operation, task: task, into: &effects)
     }
 
-    /// The node to which this one hands what it cannot answer.
-    func superior(for call: Call) -> Int? {
+    /// Returns the primary to which a miss or write must be forwarded, if any.
+    func forwardingTarget(for call: ClientCall) -> Int? {
         call.request.isForwarded || self.isPrimary ? nil : self.primary
     }
 
-    mutating func forward(_ call: Call, to place: Int, into effects: inout [CacheEffect]) {
-        self.shared.figures.forwarded += 1
-        let errand = Errand(
-            purpose: .forwarded(call.request, to: place),
+    mutating func forward(_ call: ClientCall, to position: Int, into effects: inout [CacheEffect]) {
+        self.shared.metrics.forwarded += 1
+        let task = PendingTask(
+            purpose: .forwarded(call.request, to: position),
             request: call.id,
             sentAt: call.now
         )
-        self.ask(call.request.operation, of: place, errand, into: &effects)
+        self.sendRequest(call.request.operation, to: position, task: task, into: &effects)
     }
 
-    mutating func ask(
+    mutating func sendRequest(
         _ operation: Operation,
-        of place: Int? = nil,
-        _ errand: Errand,
+        to position: Int? = nil,
+        task: PendingTask,
         into effects: inout [CacheEffect]
     ) {
-        self.errands[self.nextAsk] = errand
-        effects.append(.ask(self.nextAsk, operation, of: place))
-        self.nextAsk += 1
+        self.pendingTasks[self.nextTaskID] = task
+        effects.append(.sendRequest(self.nextTaskID, operation, of: position))
+        self.nextTaskID += 1
     }
 
     private static let primaryLost = ServiceError(
@@ -142,61 +142,62 @@ public struct CacheNode: Sendable {
         "Internal server error: the cache's primary failed; the write may have been applied"
     )
 
-    /// Nobody shall wait for a primary that stands still: reads are made again, writes are unknown.
-    private mutating func takeBack(now: Instant, into effects: inout [CacheEffect]) {
-        for ask in self.errands.keys.sorted() {
-            guard case .forwarded(let request, let place) = self.errands[ask]?.purpose else {
+    /// Stops waiting for a former primary: reads are retried, and writes to a dead one fail as
+    /// unknown.
+    private mutating func reclaimForwarded(now: Instant, into effects: inout [CacheEffect]) {
+        for taskID in self.pendingTasks.keys.sorted() {
+            guard case .forwarded(let request, let position) = self.pendingTasks[taskID]?.purpose else {
                 continue
             }
             if request.operation.isRead {
-                self.end(ask, nil, now: now, into: &effects)
-            } else if !self.living.contains(place) {
-                self.end(ask, CacheReply(.failure(Self.primaryLost)), now: now, into: &effects)
+                self.completeTask(taskID, response: nil, now: now, into: &effects)
+            } else if !self.liveNodes.contains(position) {
+                self.completeTask(taskID, response: CacheReply(.failure(Self.primaryLost)), now: now, into: &effects)
             }
         }
     }
 
-    /// The answer is nil when the ask has reached nobody.
-    private mutating func end(
-        _ ask: UInt64,
-        _ answer: CacheReply?,
+    /// Completes an outgoing request; a nil response means that it was never delivered.
+    private mutating func completeTask(
+        _ taskID: UInt64,
+        response: CacheReply?,
         now: Instant,
         into effects: inout [CacheEffect]
     ) {
-        guard let errand = self.errands.removeValue(forKey: ask) else { return }
-        var reply = answer ?? CacheReply(.failure(.cacheUnreachable))
-        let keys = errand.tickets.map { (key: $0.key, isCurrent: self.shared.watch.end($0)) }
-        let end = End(keys: keys, request: errand.request, sentAt: errand.sentAt, now: now)
-        switch errand.purpose {
+        guard let task = self.pendingTasks.removeValue(forKey: taskID) else { return }
+        var reply = response ?? CacheReply(.failure(.cacheUnreachable))
+        let keys = task.tickets.map { (key: $0.key, isCurrent: self.shared.inFlight.end($0)) }
+        let completion = Completion(keys: keys, request: task.request, sentAt: task.sentAt, now: now)
+        switch task.purpose {
         case .forwarded(var request, _):
-            if answer == nil, let id = errand.request {
+            if response == nil, let id = task.request {
                 request.isForwarded = true
-                return self.take(id, request, now: now, into: &effects)
+                return self.handleRequest(id, request, now: now, into: &effects)
             }
-            if reply.isUnknown { self.doubt(request, into: &effects) }
+            if reply.isOutcomeUnknown { self.invalidateWrittenKeys(request, into: &effects) }
         case .passed(let tables):
             for table in tables where reply.response != nil {
-                self.shared.figures.add(1, to: \.passed, of: table)
+                self.shared.metrics.add(1, to: \.passed, of: table)
             }
-        case .item(let projection): self.filled(projection, end, &reply, into: &effects)
-        case .batch(let batch): self.filled(batch, end, &reply, into: &effects)
-        case .page(let tellsCapacity): self.filledPage(tellsCapacity, end, &reply, into: &effects)
+        case .item(let projection): self.completeItemRead(projection, completion, &reply, into: &effects)
+        case .batch(let batch): self.completeBatchRead(batch, completion, &reply, into: &effects)
+        case .page(let returnsCapacity): self.completePageRead(returnsCapacity, completion, &reply, into: &effects)
         case .write(let operation):
-            if answer == nil {
-                self.refresh(after: end, isSingle: keys.count == 1, answering: nil, into: &effects)
+            if response == nil {
+                self.refresh(after: completion, isSingle: keys.count == 1, thenRespond: nil, into: &effects)
                 break
             }
-            return self.written(operation, end, reply, into: &effects)
+            return self.completeWrite(operation, completion, reply, into: &effects)
         case .refresh(let waiting):
-            self.refreshed(end, reply, into: &effects)
+            self.completeRefresh(completion, reply, into: &effects)
             reply = waiting ?? reply
         }
-        if let id = errand.request { effects.append(.answer(id, reply)) }
+        if let id = task.request { effects.append(.respond(id, reply)) }
     }
 
-    /// An ask while its answer is taken in.
-    struct End {
-        /// Current: no write that the cache knows of has met the ask.
+    /// The context of a completed outgoing request.
+    struct Completion {
+        /// The request's keys, each current if no known write overlapped the request.
         let keys: [(key: CacheKey, isCurrent: Bool)]
         let request: UInt64?
         let sentAt: Instant

@@ -1,35 +1,36 @@
 public import Primitives
 
-/// What the nodes of a cache are told alike.
+/// The settings shared by all nodes of a cache.
 public struct CacheSettings: Equatable, Sendable {
-    /// How long an item is served; 0 for as long as there is room.
+    /// The item TTL; 0 keeps items until they are evicted.
     public var itemLifetime: Nanoseconds = .seconds(300)
-    /// How long a page of a query or scan is served; 0 for not at all.
+    /// The TTL of Query and Scan pages; 0 disables the query cache.
     public var pageLifetime: Nanoseconds = .seconds(300)
-    /// Of items and pages together, on each node.
+    /// The memory limit per node for items and pages together.
     public var bytesMax = 64 << 20
     public var bug: Bug?
 
     public init() {}
 }
 
-/// The bounds and times of a cache's node.
+/// The limits and timeouts of a cache node.
 public enum CacheLimits {
-    /// Nodes of a cluster, as on the service; their places are below this.
+    /// The maximum cluster size, as in DAX, which also bounds node positions.
     public static let nodesMax = 11
-    /// How often a host says ``CacheEvent/tick``; each tick is a heartbeat.
+    /// The interval between ``CacheEvent/tick`` events, each of which sends a heartbeat.
     public static let tick: Nanoseconds = .milliseconds(100)
-    /// A node that says nothing for so long is taken for dead.
-    public static let silence: Nanoseconds = .seconds(2)
-    /// What an entry takes beside its key and its items: its slot, and the heads of its arrays.
+    /// The time without a message after which a peer is considered dead.
+    public static let peerTimeout: Nanoseconds = .seconds(2)
+    /// The memory overhead of an entry: its slot and its array headers.
     public static let entryOverheadBytes = 320
 
-    /// Reads that no client waits for; beyond them entries stay dropped until somebody asks.
+    /// The limit on concurrent refresh reads; further entries stay invalid until a client reads
+    /// them.
     static let refreshesMax = 256
-    /// Slots that a tick looks at for entries whose time is up.
+    /// The number of slots that each tick checks for expired entries.
     static let sweptSlots = 1_024
-    /// What a batch takes from the cache, as from the database; its other keys are unprocessed.
+    /// The size limit of a batch's hits, as in DynamoDB; further keys are returned as unprocessed.
     static let batchBytesMax = 16 << 20
-    /// Tables with figures of their own.
+    /// The maximum number of tables with their own metrics.
     static let tablesMax = 256
 }

@@ -1,34 +1,33 @@
 public import Primitives
 
-/// Entries within a bound of bytes: each until its time is up, or until it is the one that was
-/// used least recently and room is needed.
+/// A size-bounded LRU cache whose entries expire after a TTL.
 public struct CacheStore: Sendable {
-    public struct Held: Sendable {
+    public struct StoredEntry: Sendable {
         public let key: CacheKey
         public fileprivate(set) var entry: CacheEntry
         public fileprivate(set) var hits = 0
         fileprivate let bytes: Int
     }
 
-    /// A link of the list in the order of use.
+    /// A node of the LRU list.
     private struct Slot {
-        var held: Held?
+        var stored: StoredEntry?
         var newer = 0
         var older = 0
     }
 
-    /// The first holds nothing and closes the list: older than it is the newest entry.
+    /// The circular LRU list; slot 0 is a sentinel whose `older` link is the newest entry.
     private var slots = [Slot()]
     private var free: [Int] = []
     private var index: [CacheKey: Int] = [:]
     private var swept = 0
 
-    public internal(set) var settings: CacheSettings { didSet { self.makeRoom(for: 0) } }
+    public internal(set) var settings: CacheSettings { didSet { self.evict(for: 0) } }
     public private(set) var bytes = 0
-    /// How many entries each table has that has any.
+    /// The entry count of each table that has entries.
     public private(set) var tables: [String: Int] = [:]
     public private(set) var pages = 0
-    /// Entries that say that there is no such item.
+    /// The number of entries that record a missing item.
     public private(set) var negative = 0
     public private(set) var evicted = 0
     public private(set) var expired = 0
@@ -37,73 +36,73 @@ public struct CacheStore: Sendable {
 
     public var items: Int { self.index.count - self.pages - self.negative }
 
-    /// When an entry is no longer served; nil for never.
-    public func end(of key: CacheKey, born: Instant) -> Instant? {
+    /// Returns the time at which an entry expires, or nil if it never does.
+    public func expiry(of key: CacheKey, createdAt: Instant) -> Instant? {
         let lifetime = key.isPage ? self.settings.pageLifetime : self.settings.itemLifetime
-        return lifetime == 0 && !key.isPage ? nil : born + lifetime
+        return lifetime == 0 && !key.isPage ? nil : createdAt + lifetime
     }
 
-    /// The entry, if its time is not up; this is no use of it.
+    /// Returns an unexpired entry without updating the LRU order.
     public func entry(_ key: CacheKey, now: Instant) -> CacheEntry? {
-        self.slot(key, now: now).map { self.slots[$0].held!.entry }
+        self.slot(key, now: now).map { self.slots[$0].stored!.entry }
     }
 
     /// The entries that are served, the most recently used first.
-    public func recent(_ countMax: Int, withPages: Bool = true, now: Instant) -> [Held] {
-        var found: [Held] = []
+    public func recent(_ countMax: Int, withPages: Bool = true, now: Instant) -> [StoredEntry] {
+        var found: [StoredEntry] = []
         var slot = self.slots[0].older
         while slot != 0, found.count < countMax {
-            let held = self.slots[slot].held!
-            if withPages || !held.key.isPage, self.isLive(slot, now: now) { found.append(held) }
+            let stored = self.slots[slot].stored!
+            if withPages || !stored.key.isPage, self.isLive(slot, now: now) { found.append(stored) }
             slot = self.slots[slot].older
         }
         return found
     }
 
-    /// The entry, if its time is not up, for a client.
-    mutating func use(_ key: CacheKey, now: Instant) -> CacheEntry? {
+    /// Returns an unexpired entry and marks it as the most recently used.
+    mutating func touch(_ key: CacheKey, now: Instant) -> CacheEntry? {
         guard let slot = self.slot(key, now: now) else { return nil }
         self.unlink(slot)
         self.link(slot)
-        self.slots[slot].held!.hits += 1
-        if self.settings.bug == .cacheHitRenews { self.slots[slot].held!.entry.born = now }
-        return self.slots[slot].held!.entry
+        self.slots[slot].stored!.hits += 1
+        if self.settings.bug == .cacheHitRenews { self.slots[slot].stored!.entry.createdAt = now }
+        return self.slots[slot].stored!.entry
     }
 
     mutating func store(_ entry: CacheEntry, at key: CacheKey) {
         if let slot = self.index[key] {
-            guard self.slots[slot].held!.entry != entry else { return }
+            guard self.slots[slot].stored!.entry != entry else { return }
             self.remove(slot)
         }
         let bytes = CacheLimits.entryOverheadBytes + key.bytes.count + entry.bytes
         guard bytes <= self.settings.bytesMax else { return }
-        self.makeRoom(for: bytes)
+        self.evict(for: bytes)
         let slot = self.free.popLast() ?? self.slots.count
         if slot == self.slots.count { self.slots.append(Slot()) }
-        let held = Held(key: key.tight, entry: entry, bytes: bytes)
-        self.slots[slot].held = held
-        self.index[held.key] = slot
+        let stored = StoredEntry(key: key.compacted, entry: entry, bytes: bytes)
+        self.slots[slot].stored = stored
+        self.index[stored.key] = slot
         self.link(slot)
-        self.count(held, 1)
+        self.updateCounters(for: stored, sign: 1)
     }
 
     mutating func drop(_ key: CacheKey) {
         if let slot = self.index[key] { self.remove(slot) }
     }
 
-    /// Forgets a table, or everything.
+    /// Drops one table's entries, or all entries if `table` is nil.
     mutating func flush(_ table: String?) {
         for slot in self.slots.indices {
-            guard let held = self.slots[slot].held else { continue }
-            if table == nil || held.key.table == table { self.remove(slot) }
+            guard let stored = self.slots[slot].stored else { continue }
+            if table == nil || stored.key.table == table { self.remove(slot) }
         }
     }
 
-    /// Gives back the room of some entries whose time is up.
+    /// Removes the expired entries from the next batch of slots.
     mutating func sweep(now: Instant) {
         for _ in 0..<min(self.slots.count, CacheLimits.sweptSlots) {
             self.swept = (self.swept + 1) % self.slots.count
-            guard self.slots[self.swept].held != nil, !self.isLive(self.swept, now: now) else {
+            guard self.slots[self.swept].stored != nil, !self.isLive(self.swept, now: now) else {
                 continue
             }
             self.remove(self.swept)
@@ -116,11 +115,11 @@ public struct CacheStore: Sendable {
     }
 
     private func isLive(_ slot: Int, now: Instant) -> Bool {
-        let end = self.end(of: self.slots[slot].held!.key, born: self.slots[slot].held!.entry.born)
+        let end = self.expiry(of: self.slots[slot].stored!.key, createdAt: self.slots[slot].stored!.entry.createdAt)
         return end.map { now < $0 } ?? true
     }
 
-    private mutating func makeRoom(for bytes: Int) {
+    private mutating func evict(for bytes: Int) {
         while self.bytes + bytes > self.settings.bytesMax, self.slots[0].newer != 0 {
             self.remove(self.slots[0].newer)
             self.evicted += 1
@@ -128,20 +127,20 @@ public struct CacheStore: Sendable {
     }
 
     private mutating func remove(_ slot: Int) {
-        let held = self.slots[slot].held.take()!
-        self.index[held.key] = nil
+        let stored = self.slots[slot].stored.take()!
+        self.index[stored.key] = nil
         self.unlink(slot)
         self.free.append(slot)
-        self.count(held, -1)
+        self.updateCounters(for: stored, sign: -1)
     }
 
-    private mutating func count(_ held: Held, _ sign: Int) {
-        self.bytes += sign * held.bytes
-        let count = self.tables[held.key.table, default: 0] + sign
-        self.tables[held.key.table] = count == 0 ? nil : count
-        if held.key.isPage {
+    private mutating func updateCounters(for stored: StoredEntry, sign: Int) {
+        self.bytes += sign * stored.bytes
+        let count = self.tables[stored.key.table, default: 0] + sign
+        self.tables[stored.key.table] = count == 0 ? nil : count
+        if stored.key.isPage {
             self.pages += sign
-        } else if held.entry.item == nil {
+        } else if stored.entry.item == nil {
             self.negative += sign
         }
     }
@@ -159,13 +158,13 @@ public struct CacheStore: Sendable {
         self.slots[older].newer = newer
     }
 
-    /// What does not hold, in words.
+    /// Describes each violated invariant.
     func checkInvariants() -> [String] {
         var broken: [String] = []
         var (count, bytes, slot) = (0, 0, self.slots[0].older)
-        while count <= self.index.count, let held = self.slots[slot].held {
-            if self.index[held.key] != slot { broken.append("an entry is not in the index") }
-            (count, bytes, slot) = (count + 1, bytes + held.bytes, self.slots[slot].older)
+        while count <= self.index.count, let stored = self.slots[slot].stored {
+            if self.index[stored.key] != slot { broken.append("an entry is not in the index") }
+            (count, bytes, slot) = (count + 1, bytes + stored.bytes, self.slots[slot].older)
         }
         if count != self.index.count { broken.append("list and index differ") }
         if bytes != self.bytes { broken.append("bytes are counted wrongly") }

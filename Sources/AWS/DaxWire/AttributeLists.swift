@@ -1,11 +1,11 @@
 import DynamoAPI
 import Primitives
 
-/// The lists of attribute names that items are sent without, by their numbers.
+/// The registry of attribute name lists, whose numbers replace the names in items on the wire.
 ///
-/// Clients keep a number for ever, so it is a hash of the names: the same at every node and after
-/// every start. Here a list is its names as CBOR texts, one after the other. For other nodes and
-/// later starts each is a line of base 64, which the host keeps.
+/// Clients cache a number forever, so it is a hash of the names, identical on all nodes and across
+/// restarts. A list is stored as concatenated CBOR strings. The host persists each as a Base64 line
+/// for other nodes and restarts.
 public final class AttributeLists {
     public static let countMax = 65_536
     public static let bytesMax = 8 << 20
@@ -14,7 +14,7 @@ public final class AttributeLists {
 
     private var lists: [Int: [UInt8]] = [:]
     private var bytes = 0
-    /// Those that were made here and are in no line yet.
+    /// The lists that this node created and has not saved yet.
     private var unsaved: [Int] = []
 
     public init() {}
@@ -40,13 +40,13 @@ public final class AttributeLists {
     }
 
     /// The lines of the lists that were made here since the last call.
-    public func takeUnsaved() -> [UInt8] {
+    public func drainUnsaved() -> [UInt8] {
         defer { self.unsaved = [] }
         return self.unsaved.flatMap { Base64.encoded(self.lists[$0] ?? []) + [UInt8(ascii: "\n")] }
     }
 
-    /// Takes lines that any node has saved; a damaged one is passed over.
-    public func learn(_ lines: ArraySlice<UInt8>) {
+    /// Loads lines saved by any node, skipping corrupt ones.
+    public func load(_ lines: ArraySlice<UInt8>) {
         var saved: Set<Int> = []
         for line in lines.split(separator: UInt8(ascii: "\n")) {
             guard let list = try? line.withUnsafeBytes({ try Base64.decode($0) }),
@@ -61,9 +61,9 @@ public final class AttributeLists {
 
     /// How many names a list has.
     static func count(of list: [UInt8]) throws(ServiceError) -> Int {
-        try list.reading { (bytes) throws(ServiceError) in
+        try list.withRawBuffer { (bytes) throws(ServiceError) in
             var (names, count) = (CBORCursor(bytes), 0)
-            while names.left > 0 {
+            while names.remaining > 0 {
                 _ = try names.string(.text)
                 count += 1
             }
@@ -80,7 +80,7 @@ public final class AttributeLists {
         return true
     }
 
-    /// Of 53 bits, which a number of JavaScript holds too, and never that of the empty list.
+    /// Returns a 53-bit hash, which fits a JavaScript number and never equals `empty`.
     private static func hash(_ list: UnsafeRawBufferPointer) -> Int {
         max(Self.empty + 1, Int(XXHash64.hash(list) >> 11))
     }

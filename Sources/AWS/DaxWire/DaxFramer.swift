@@ -1,6 +1,6 @@
 public import DynamoAPI
 
-/// What a client can ask for, by the numbers that it sends.
+/// The methods of the DAX protocol and their wire IDs.
 enum DaxMethod: Int, CaseIterable {
     case authorizeConnection = 1_489_122_155
     case endpoints = 455_855_874
@@ -18,7 +18,7 @@ enum DaxMethod: Int, CaseIterable {
     case transactGetItems = 1_866_287_579
     case transactWriteItems = -1_160_037_738
 
-    /// Reads the two numbers that begin a request: of the one service, and of the method.
+    /// Reads the service ID and method ID that begin a request.
     init(_ cursor: inout CBORCursor) throws(ServiceError) {
         guard try cursor.int() == 1 else { throw .malformed }
         let number = try cursor.int()
@@ -41,53 +41,55 @@ enum DaxMethod: Int, CaseIterable {
     }
 }
 
-/// Cuts what a client sends into messages, which tell no length: only their items do.
+/// Splits a client's byte stream into messages by scanning CBOR items, as there is no length
+/// prefix.
 ///
-/// It remembers how far it came, so that a message that comes in pieces is scanned once.
+/// It keeps its position between calls, so a fragmented message is scanned only once.
 public struct DaxFramer {
     public enum Message: Equatable, Sendable {
-        /// The greeting or an authorisation: any is taken, and none is answered.
-        case unanswered(length: Int)
+        /// A handshake or authorization message, which is always accepted and gets no response.
+        case oneWay(length: Int)
         case request(length: Int)
     }
 
     public static let messageBytesMax = 16 << 20
-    /// The greeting's first item, a text.
+    /// The string that starts the handshake.
     private static let magic = Array("gJ7yne5G".utf8)
 
-    private var isGreeted = false
-    /// Nil while a request's first two numbers are being scanned.
+    private var hasHandshake = false
+    /// The current request's method, or nil while its service and method IDs are being scanned.
     private var method: DaxMethod?
     private var scanner = CBORScanner(items: 5)
     private var offset = 0
 
     public init() {}
 
-    /// The message that `bytes` begin with; nil asks for the same bytes again, with more.
+    /// Returns the first message in `bytes`, or nil if the caller must retry with more bytes
+    /// appended.
     ///
-    /// - Throws: when it cannot be told where the message ends, and so where the next begins.
+    /// - Throws: If the message boundary cannot be determined.
     public mutating func next(in bytes: UnsafeRawBufferPointer) throws(ServiceError) -> Message? {
-        guard self.isGreeted || zip(bytes, Self.magic).allSatisfy({ $0 == $1 }) else {
+        guard self.hasHandshake || zip(bytes, Self.magic).allSatisfy({ $0 == $1 }) else {
             throw .malformed
         }
         var cursor = CBORCursor(bytes)
         cursor.offset = self.offset
-        var isWhole = try self.scanner.pass(&cursor)
-        if isWhole, self.isGreeted, self.method == nil {
+        var isComplete = try self.scanner.scan(&cursor)
+        if isComplete, self.hasHandshake, self.method == nil {
             var start = CBORCursor(bytes)
             let method = try DaxMethod(&start)
             self.method = method
             self.scanner = CBORScanner(items: method.argumentCount)
-            isWhole = try self.scanner.pass(&cursor)
+            isComplete = try self.scanner.scan(&cursor)
         }
         self.offset = cursor.offset
-        guard (isWhole ? cursor.offset : bytes.count) <= Self.messageBytesMax else {
+        guard (isComplete ? cursor.offset : bytes.count) <= Self.messageBytesMax else {
             throw .messageTooLarge
         }
-        guard isWhole else { return nil }
-        let isRequest = self.isGreeted && self.method != .authorizeConnection
-        (self.isGreeted, self.method, self.offset) = (true, nil, 0)
+        guard isComplete else { return nil }
+        let isRequest = self.hasHandshake && self.method != .authorizeConnection
+        (self.hasHandshake, self.method, self.offset) = (true, nil, 0)
         self.scanner = CBORScanner(items: 2)
-        return isRequest ? .request(length: cursor.offset) : .unanswered(length: cursor.offset)
+        return isRequest ? .request(length: cursor.offset) : .oneWay(length: cursor.offset)
     }
 }

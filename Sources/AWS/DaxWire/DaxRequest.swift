@@ -1,18 +1,18 @@
 public import DataModel
 public import DynamoAPI
 
-/// What a client of DAX asks of a node.
+/// A DAX client's request to a node.
 public enum DaxRequest {
     case endpoints
     case keySchema(table: String)
-    /// About a list of attributes: the whole answer.
-    case answered([UInt8])
+    /// The complete response to an attribute list request.
+    case immediateResponse([UInt8])
     case call(DaxCall)
 
-    /// Reads a message that ``DaxFramer`` has cut out.
+    /// Parses a message delimited by ``DaxFramer``.
     ///
-    /// - Throws: `requestedResourceNotFound` for a table whose key `schema` does not know, and
-    ///   `unknownList`; after these two a host may learn more and try again.
+    /// - Throws: `requestedResourceNotFound` if `schema` lacks a table, or `unknownList`. In both
+    ///   cases the host may load the missing data and retry.
     public static func read(
         _ message: UnsafeRawBufferPointer,
         _ lists: AttributeLists,
@@ -20,38 +20,38 @@ public enum DaxRequest {
     ) throws(ServiceError) -> DaxRequest {
         var cursor = CBORCursor(message)
         let method = try DaxMethod(&cursor)
-        var answer = CBORWriter()
+        var response = CBORWriter()
         switch method {
         case .endpoints: return .endpoints
         case .defineKeySchema: return .keySchema(table: try cursor.table(.bytes))
         case .defineAttributeList:
             let list = try lists.list(cursor.int())
-            answer.begin(.array, 0)
-            answer.begin(.array, try AttributeLists.count(of: list))
-            return .answered(answer.bytes + list)
+            response.begin(.array, 0)
+            response.begin(.array, try AttributeLists.count(of: list))
+            return .immediateResponse(response.bytes + list)
         case .defineAttributeListId:
             var (count, list) = (try cursor.begin(.array), CBORWriter())
-            while cursor.goesOn(&count) {
+            while cursor.hasNext(&count) {
                 let name = Array(try cursor.string(.text))
                 list.string(.text, name, name.indices)
             }
-            // No item has such names, and lists are kept for ever.
+            // No item can have names this long, and lists are never freed.
             guard list.bytes.count <= 2 * ItemLimits.itemBytesMax else { throw .itemTooLarge }
-            answer.begin(.array, 0)
-            answer.int(
-                try list.bytes.reading { (bytes) throws(ServiceError) in
+            response.begin(.array, 0)
+            response.int(
+                try list.bytes.withRawBuffer { (bytes) throws(ServiceError) in
                     try lists.number(of: bytes)
                 }
             )
-            return .answered(answer.bytes)
+            return .immediateResponse(response.bytes)
         default:
-            var reader = CallReader(cursor, lists)
+            var reader = DaxCallReader(cursor, lists)
             let operation = try reader.operation(method, schema)
             return .call(DaxCall(operation: operation, parts: reader.parts))
         }
     }
 
-    /// All tables of an operation on items, so that their keys can be found at one go.
+    /// Returns all tables of an item operation, so that their key schemas can be fetched together.
     public static func tables(in message: UnsafeRawBufferPointer) throws(ServiceError) -> [String] {
         var cursor = CBORCursor(message)
         let method = try DaxMethod(&cursor)
@@ -61,17 +61,17 @@ public enum DaxRequest {
         }
         if method == .transactWriteItems { try cursor.skip() }
         var (count, tables) = (try cursor.begin(isBatch ? .map : .array), [String]())
-        while cursor.goesOn(&count) {
+        while cursor.hasNext(&count) {
             let table = try cursor.table(isBatch ? .text : .bytes)
             if !tables.contains(table) { tables.append(table) }
-            guard tables.count <= CallReader.keysMax else { throw CallReader.tooMany(method) }
+            guard tables.count <= DaxCallReader.keysMax else { throw DaxCallReader.tooManyItems(method) }
             if isBatch { try cursor.skip() }
         }
         return tables
     }
 }
 
-/// An operation on items, and what its answer has to know of the request.
+/// An item operation, with the request details needed to encode its response.
 public struct DaxCall: Sendable {
     struct Part: Sendable {
         var table: String
@@ -80,7 +80,7 @@ public struct DaxCall: Sendable {
     }
 
     public var operation: Operation
-    /// One for each table of a batch, for each action of a transaction, or else one.
+    /// One part per table of a batch or action of a transaction; otherwise a single part.
     var parts: [Part]
 
     /// The keys of the tables that it writes to.
@@ -91,8 +91,8 @@ public struct DaxCall: Sendable {
 }
 
 extension CBORCursor {
-    /// A table's name; an ARN is none, or one item would be cached under two names.
-    mutating func table(_ major: Major) throws(ServiceError) -> String {
+    /// Reads a table name, rejecting ARNs so that an item cannot be cached under two names.
+    mutating func table(_ major: CBORMajorType) throws(ServiceError) -> String {
         let name = try self.string(major)
         let isGood = name.allSatisfy { byte in
             switch Unicode.Scalar(byte) {
@@ -101,7 +101,7 @@ extension CBORCursor {
             }
         }
         guard isGood, (3...255).contains(name.count) else {
-            throw .counted(
+            throw .singleViolation(
                 "Value at 'tableName' failed to satisfy constraint: Member must satisfy regular "
                     + "expression pattern: [a-zA-Z0-9_.-]{3,255}"
             )

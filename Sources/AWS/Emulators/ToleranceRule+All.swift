@@ -9,9 +9,9 @@ extension ToleranceRule {
         "GetItem", "PutItem", "UpdateItem", "DeleteItem", "Query", "Scan",
     ]
 
-    static let all = ofTables + ofItems
+    static let all = tableRules + itemRules
 
-    private static let ofTables = [
+    private static let tableRules = [
         ToleranceRule(
             name: "unused-attribute-definition",
             sources: [.dynamoDBLocal: "ElectroDB's tests create such a table, with an index"],
@@ -88,7 +88,7 @@ extension ToleranceRule {
         ),
     ]
 
-    private static let ofItems = [
+    private static let itemRules = [
         ToleranceRule(
             name: "empty-parameters",
             sources: [.dynamoDBLocal: "Dynamoid's tests of #execute send them"],

@@ -1,4 +1,4 @@
-/// The name of a test, such as `ForAllValues:StringNotLikeIfExists`, taken apart.
+/// A parsed condition operator, such as `ForAllValues:StringNotLikeIfExists`.
 struct ConditionOperator: Sendable {
     enum Quantifier { case all, any }
 
@@ -14,7 +14,7 @@ struct ConditionOperator: Sendable {
 
     enum TextRule { case exact, ignoringCase, like, arn }
 
-    /// Of the request's value to the policy's.
+    /// The required relation of the request's value to the policy's.
     enum Order: String, CaseIterable {
         case equal = "Equals"
         case less = "LessThan"
@@ -22,7 +22,7 @@ struct ConditionOperator: Sendable {
         case greater = "GreaterThan"
         case greaterOrEqual = "GreaterThanEquals"
 
-        func holds(_ left: ExactNumber, _ right: ExactNumber) -> Bool {
+        func evaluate(_ left: ExactNumber, _ right: ExactNumber) -> Bool {
             switch self {
             case .equal: left == right
             case .less: left < right
@@ -62,10 +62,10 @@ struct ConditionOperator: Sendable {
     let quantifier: Quantifier?
     let comparison: Comparison
     let isNegated: Bool
-    /// `…IfExists`.
-    let excusesAbsence: Bool
+    /// Whether the operator ends in `IfExists`, so that an absent key satisfies it.
+    let isIfExists: Bool
 
-    init(_ name: String, at element: Element) throws(PolicyFault) {
+    init(_ name: String, at element: PolicyElement) throws(PolicyError) {
         var rest = name[...]
         var quantifier: Quantifier?
         for (prefix, meaning) in [("ForAllValues:", Quantifier.all), ("ForAnyValue:", .any)]
@@ -73,18 +73,18 @@ struct ConditionOperator: Sendable {
             quantifier = meaning
             rest = rest.dropFirst(prefix.count)
         }
-        self.excusesAbsence = rest.hasSuffix("IfExists")
-        let base = String(self.excusesAbsence ? rest.dropLast("IfExists".count) : rest)
+        self.isIfExists = rest.hasSuffix("IfExists")
+        let base = String(self.isIfExists ? rest.dropLast("IfExists".count) : rest)
         guard let entry = Self.entries.first(where: { $0.name == base || $0.negation == base })
         else {
             let known = Self.entries.flatMap { [$0.name, $0.negation] }.compactMap { $0 }.sorted()
-            throw element.fault(
+            throw element.makeError(
                 "unknown operator; expected one of \(known.joined(separator: ", ")), optionally "
                     + "with the prefix ForAllValues: or ForAnyValue: and the suffix IfExists"
             )
         }
         guard entry.comparison != .absence || name == base else {
-            throw element.fault(
+            throw element.makeError(
                 "Null only tests whether a key exists; use it without a prefix or suffix"
             )
         }

@@ -1,9 +1,9 @@
-/// A key of a condition or variable, classified once when the policy is read.
+/// A condition or variable key, classified once when the policy is parsed.
 ///
-/// Keys are equal in whichever case they are written, and so are their tags.
+/// Keys and their tag names are case-insensitive.
 public struct ContextKey: Equatable, Sendable {
-    /// The keys that follow from the principal and the question.
-    enum Own: String {
+    /// The keys that the principal and the query determine.
+    enum BuiltIn: String {
         case username = "aws:username"
         case userID = "aws:userid"
         case principalARN = "aws:principalarn"
@@ -13,11 +13,11 @@ public struct ContextKey: Equatable, Sendable {
         case resourceAccount = "aws:resourceaccount"
     }
 
-    /// In lower case, and of a key of tags only up to the `/`: `aws:resourcetag`.
+    /// The lowercase name, which for a tag key ends before the `/`, as in `aws:resourcetag`.
     public let name: String
-    /// What follows the `/` in a key of tags, as written.
+    /// The part of a tag key after the `/`, in its original case.
     public let tag: String?
-    let own: Own?
+    let builtIn: BuiltIn?
 
     public init(_ text: String) {
         let head = text.utf8.prefix { $0 != UInt8(ascii: "/") }
@@ -30,13 +30,13 @@ public struct ContextKey: Equatable, Sendable {
             self.name = text.lowercased()
             self.tag = nil
         }
-        self.own = Own(rawValue: self.name)
+        self.builtIn = BuiltIn(rawValue: self.name)
     }
 
-    /// Whether this is about a tag of that key.
-    public func names(tag key: String) -> Bool { self.tag?.equalsIgnoringCase(key) ?? false }
+    /// Returns whether this key refers to the given tag.
+    public func matches(tag key: String) -> Bool { self.tag?.equalsIgnoringCase(key) ?? false }
 
     public static func == (lhs: Self, rhs: Self) -> Bool {
-        lhs.name.hasBytes(of: rhs.name) && (rhs.tag.map(lhs.names(tag:)) ?? (lhs.tag == nil))
+        lhs.name.equalsBytes(of: rhs.name) && (rhs.tag.map(lhs.matches(tag:)) ?? (lhs.tag == nil))
     }
 }

@@ -1,11 +1,11 @@
 extension ExactNumber {
-    /// Seconds since 1970, of those seconds or of a date in the W3C's profile of ISO 8601.
+    /// Parses epoch seconds or a W3C ISO 8601 date into seconds since 1970.
     ///
-    /// Four digits alone could be either, and are a year. A time without a zone is in UTC.
+    /// Four digits alone are read as a year. A time without a zone is in UTC.
     init?(date text: String) {
-        var cursor = Cursor(text)
+        var cursor = PolicyValueScanner(text)
         guard let year = cursor.number(digits: 4, in: 0...9999),
-            cursor.isAtEnd || cursor.take("-")
+            cursor.isAtEnd || cursor.consume("-")
         else {
             self.init(text)
             return
@@ -14,7 +14,7 @@ extension ExactNumber {
             return nil
         }
         var nanoseconds = Int128(day) * 86_400_000_000_000
-        if cursor.take("T") {
+        if cursor.consume("T") {
             guard let time = Self.nanosecondsOfDay(&cursor) else { return nil }
             nanoseconds += Int128(time)
         }
@@ -23,11 +23,11 @@ extension ExactNumber {
     }
 
     /// Days since 1970.
-    private static func day(of year: Int, _ cursor: inout Cursor, isAlone: Bool) -> Int? {
+    private static func day(of year: Int, _ cursor: inout PolicyValueScanner, isAlone: Bool) -> Int? {
         let isLeap = year % 4 == 0 && (year % 100 != 0 || year % 400 == 0)
         let lengths = [31, isLeap ? 29 : 28, 31, 30, 31, 30, 31, 31, 30, 31, 30, 31]
         guard let month = isAlone ? 1 : cursor.number(digits: 2, in: 1...12),
-            let day = cursor.take("-") ? cursor.number(digits: 2, in: 1...lengths[month - 1]) : 1
+            let day = cursor.consume("-") ? cursor.number(digits: 2, in: 1...lengths[month - 1]) : 1
         else { return nil }
         let leapDays = (year + 3) / 4 - (year + 99) / 100 + (year + 399) / 400
         let daysBefore1970 = 719_528
@@ -35,26 +35,26 @@ extension ExactNumber {
         return year * 365 + leapDays + dayOfYear - daysBefore1970
     }
 
-    private static func nanosecondsOfDay(_ cursor: inout Cursor) -> Int? {
+    private static func nanosecondsOfDay(_ cursor: inout PolicyValueScanner) -> Int? {
         guard var minutes = Self.minutes(&cursor),
-            let seconds = cursor.take(":") ? cursor.number(digits: 2, in: 0...59) : 0
+            let seconds = cursor.consume(":") ? cursor.number(digits: 2, in: 0...59) : 0
         else { return nil }
         var fraction = 0
-        if cursor.take(".") {
+        if cursor.consume(".") {
             let digits = cursor.digits()
             guard !digits.isEmpty else { return nil }
-            fraction = Cursor.value(of: (digits + "000000000".utf8).prefix(9))
+            fraction = PolicyValueScanner.value(of: (digits + "000000000".utf8).prefix(9))
         }
-        if !cursor.take("Z"), !cursor.isAtEnd {
-            let isEast = cursor.take("+")
-            guard isEast || cursor.take("-"), let zone = Self.minutes(&cursor) else { return nil }
+        if !cursor.consume("Z"), !cursor.isAtEnd {
+            let isEast = cursor.consume("+")
+            guard isEast || cursor.consume("-"), let zone = Self.minutes(&cursor) else { return nil }
             minutes += isEast ? -zone : zone
         }
         return (minutes * 60 + seconds) * 1_000_000_000 + fraction
     }
 
-    private static func minutes(_ cursor: inout Cursor) -> Int? {
-        guard let hour = cursor.number(digits: 2, in: 0...23), cursor.take(":"),
+    private static func minutes(_ cursor: inout PolicyValueScanner) -> Int? {
+        guard let hour = cursor.number(digits: 2, in: 0...23), cursor.consume(":"),
             let minute = cursor.number(digits: 2, in: 0...59)
         else { return nil }
         return hour * 60 + minute

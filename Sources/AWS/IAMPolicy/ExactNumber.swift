@@ -2,19 +2,19 @@
 struct ExactNumber: Comparable, Sendable {
     /// -1, 0 or 1.
     private var sign = 0
-    /// The value is `digits`, all behind the point, times ten to this power.
+    /// The power of ten, such that the magnitude is 0.`digits` × 10^`exponent`.
     private var exponent = 0
-    /// Invariant: neither the first nor the last is a zero, so equal numbers are equal values.
+    /// The digits, without leading or trailing zeros so that each number has one representation.
     private var digits: [UInt8] = []
 
     init?(_ text: String) {
-        var cursor = Cursor(text)
-        let isNegative = cursor.take("-")
-        if !isNegative { _ = cursor.take("+") }
+        var cursor = PolicyValueScanner(text)
+        let isNegative = cursor.consume("-")
+        if !isNegative { _ = cursor.consume("+") }
         let whole = cursor.digits()
-        let fraction = cursor.take(".") ? cursor.digits() : []
+        let fraction = cursor.consume(".") ? cursor.digits() : []
         var power = 0
-        if cursor.take("e") || cursor.take("E") {
+        if cursor.consume("e") || cursor.consume("E") {
             guard let written = Int32(cursor.remainder()) else { return nil }
             power = Int(written)
         }
@@ -29,7 +29,7 @@ struct ExactNumber: Comparable, Sendable {
         self.digits = Array(all[first...last])
     }
 
-    static func < (lhs: Self, rhs: Self) -> Bool {
+    static func < (_ lhs: Self, _ rhs: Self) -> Bool {
         guard lhs.sign == rhs.sign else { return lhs.sign < rhs.sign }
         let (small, large) = lhs.sign < 0 ? (rhs, lhs) : (lhs, rhs)
         guard small.exponent == large.exponent else { return small.exponent < large.exponent }

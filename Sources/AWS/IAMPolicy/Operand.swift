@@ -1,36 +1,36 @@
 import Primitives
 
-/// One value of a condition, read as what its operator compares.
+/// One value of a condition, parsed into the type that its operator compares.
 enum Operand: Sendable {
-    case text(Template, ConditionOperator.TextRule)
-    case truth(Bool)
+    case text(PolicyPatternTemplate, ConditionOperator.TextRule)
+    case boolean(Bool)
     case number(ExactNumber, ConditionOperator.Order)
     case date(ExactNumber, ConditionOperator.Order)
     case binary([UInt8])
-    case network(Network)
+    case network(CIDRBlock)
 
     init(
-        _ element: Element,
+        _ element: PolicyElement,
         for comparison: ConditionOperator.Comparison,
         hasVariables: Bool
-    ) throws(PolicyFault) {
+    ) throws(PolicyError) {
         let text = try element.scalar()
-        func expect<Value>(_ value: Value?, _ wanted: String) throws(PolicyFault) -> Value {
-            guard let value else { throw element.fault("\"\(text)\" is not \(wanted)") }
+        func expect<Value>(_ value: Value?, _ wanted: String) throws(PolicyError) -> Value {
+            guard let value else { throw element.makeError("\"\(text)\" is not \(wanted)") }
             return value
         }
         switch comparison {
         case .text(let rule):
             let isPattern = rule == .like || rule == .arn
             self = .text(
-                try Template(text, at: element, wildcards: isPattern, variables: hasVariables),
+                try PolicyPatternTemplate(text, at: element, wildcards: isPattern, variables: hasVariables),
                 rule
             )
         case .bool where hasVariables && text.hasPrefix("${"):
-            let template = try Template(text, at: element, wildcards: false, variables: true)
+            let template = try PolicyPatternTemplate(text, at: element, wildcards: false, variables: true)
             self = .text(template, .ignoringCase)
         case .bool, .absence:
-            self = .truth(try expect(Bool(text.lowercased()), "true or false"))
+            self = .boolean(try expect(Bool(text.lowercased()), "true or false"))
         case .number(let order):
             self = .number(try expect(ExactNumber(text), "a number, such as 10 or 2.5"), order)
         case .date(let order):
@@ -40,57 +40,58 @@ enum Operand: Sendable {
             self = .binary(try expect(Self.bytes(base64: text), "Base64"))
         case .address:
             let wanted = "an address or a range, such as 203.0.113.0/24 or 2001:db8::/32"
-            self = .network(try expect(Network(text), wanted))
+            self = .network(try expect(CIDRBlock(text), wanted))
         }
     }
 
-    var template: Template? {
+    var template: PolicyPatternTemplate? {
         if case .text(let template, _) = self { template } else { nil }
     }
 
-    /// With what principal and question fill in; nil where it can then match nothing.
-    func narrowed(in inquiry: Inquiry) -> Operand? {
+    /// Substitutes the variables known from the principal and query, or returns nil if no match is
+    /// possible.
+    func partiallyEvaluated(in scope: PolicyEvaluationScope) -> Operand? {
         guard case .text(let template, let rule) = self, template.needsNoContext else {
             return self
         }
-        return template.filled(in: inquiry).map { .text($0, rule) }
+        return template.substituted(in: scope).map { .text($0, rule) }
     }
 
-    /// A value of the request that is not of the operator's type matches nothing.
-    func matches(_ value: String, in inquiry: Inquiry) -> Bool {
+    /// Compares a request value with the operand; a value of the wrong type never matches.
+    func matches(_ value: String, in scope: PolicyEvaluationScope) -> Bool {
         guard case .text(let template, let rule) = self else {
-            return Self.converts(value.utf8.count, in: inquiry) && self.matches(converting: value)
+            return Self.chargeConversion(value.utf8.count, in: scope) && self.matches(converting: value)
         }
-        guard let pattern = template.pattern(in: inquiry) else { return false }
+        guard let pattern = template.pattern(in: scope) else { return false }
         switch rule {
-        case .exact, .like: return value.withBytes { pattern.matches($0, &inquiry.budget) }
-        case .arn: return value.withBytes { pattern.matches(arn: $0, &inquiry.budget) }
+        case .exact, .like: return value.withBytes { pattern.matches($0, &scope.budget) }
+        case .arn: return value.withBytes { pattern.matches(arn: $0, &scope.budget) }
         case .ignoringCase:
-            return Self.converts(value.utf8.count + pattern.tokens.count, in: inquiry)
+            return Self.chargeConversion(value.utf8.count + pattern.tokens.count, in: scope)
                 && value.equalsIgnoringCase(pattern.text)
         }
     }
 
-    /// Whether the budget has room for a conversion of so many bytes.
-    private static func converts(_ bytes: Int, in inquiry: Inquiry) -> Bool {
-        inquiry.budget.spend(Budget.conversion + 8 * bytes)
-        return !inquiry.budget.isOverdrawn
+    /// Charges for converting `bytes` bytes and returns whether the budget allows it.
+    private static func chargeConversion(_ bytes: Int, in scope: PolicyEvaluationScope) -> Bool {
+        scope.budget.spend(PolicyEvaluationBudget.conversion + 8 * bytes)
+        return !scope.budget.isOverdrawn
     }
 
     private func matches(converting value: String) -> Bool {
         switch self {
         case .text:
             return false
-        case .truth(let truth):
+        case .boolean(let truth):
             return value.equalsIgnoringCase(truth ? "true" : "false")
         case .number(let number, let order):
-            return ExactNumber(value).map { order.holds($0, number) } ?? false
+            return ExactNumber(value).map { order.evaluate($0, number) } ?? false
         case .date(let date, let order):
-            return ExactNumber(date: value).map { order.holds($0, date) } ?? false
+            return ExactNumber(date: value).map { order.evaluate($0, date) } ?? false
         case .binary(let bytes):
             return Self.bytes(base64: value) == bytes
         case .network(let network):
-            return Network(value).map(network.contains) ?? false
+            return CIDRBlock(value).map(network.contains) ?? false
         }
     }
 

@@ -1,10 +1,10 @@
-/// The policies that a principal brings along.
+/// The policies attached to a principal.
 public struct Permissions: Sendable {
-    /// What these allow adds up.
+    /// The identity policies, whose grants are combined.
     public var identity: [Policy]
-    /// Grants nothing, but limits what is granted.
+    /// The permissions boundary, which limits grants but makes none.
     public var boundary: Policy?
-    /// Together another limit; where there are none, there is no limit.
+    /// The session policies, which together limit grants unless the list is empty.
     public var session: [Policy]
 
     public init(identity: [Policy], boundary: Policy? = nil, session: [Policy] = []) {

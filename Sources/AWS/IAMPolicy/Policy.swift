@@ -3,19 +3,19 @@ public import JSON
 /// A document of IAM's policy language, checked and compiled once so that a decision parses none
 /// of it again (IAM User Guide, "Grammar of the IAM JSON policy language").
 public struct Policy: Sendable {
-    /// What a policy is attached to.
+    /// The kind of entity that a policy is attached to.
     public enum Kind: Sendable {
-        /// To a user, a role or a session, also as a boundary: it names no principal.
+        /// A policy or boundary of a user, role or session, which names no principal.
         case identity
-        /// To a table or a stream: each statement says whom it is about.
+        /// A policy of a table or stream, in which each statement names its principals.
         case resource
     }
 
     public let name: String
     let statements: [Statement]
 
-    public init(_ document: JSONValue, name: String, kind: Kind) throws(PolicyFault) {
-        let root = Element(document)
+    public init(_ document: JSONValue, name: String, kind: Kind) throws(PolicyError) {
+        let root = PolicyElement(document)
         try root.expectMembers(among: ["Version", "Id", "Statement"])
         _ = try root["Id"]?.text()
         let hasVariables = try Self.hasVariables(version: root["Version"])
@@ -24,7 +24,7 @@ public struct Policy: Sendable {
         for element in try root.required("Statement").oneOrMore() {
             let statement = try Statement(element, kind: kind, hasVariables: hasVariables)
             if let sid = statement.sid, !sids.insert(Array(sid.utf8)).inserted {
-                throw element.fault("the Sid \"\(sid)\" is used twice; give each its own")
+                throw element.makeError("the Sid \"\(sid)\" is used twice; give each its own")
             }
             statements.append(statement)
         }
@@ -32,13 +32,14 @@ public struct Policy: Sendable {
         self.statements = statements
     }
 
-    /// Without a version a policy is of 2008, when `${…}` was text like any other.
-    private static func hasVariables(version: Element?) throws(PolicyFault) -> Bool {
+    /// Returns whether a version supports variables; the default 2008 version treats `${…}`
+    /// literally.
+    private static func hasVariables(version: PolicyElement?) throws(PolicyError) -> Bool {
         guard let version else { return false }
         switch try version.text() {
         case "2012-10-17": return true
         case "2008-10-17": return false
-        default: throw version.fault("must be \"2012-10-17\" or \"2008-10-17\"")
+        default: throw version.makeError("must be \"2012-10-17\" or \"2008-10-17\"")
         }
     }
 }

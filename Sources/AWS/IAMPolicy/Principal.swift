@@ -1,19 +1,20 @@
 import Primitives
 
-/// Who makes a request: an account's root, a user, or a session of a role.
+/// The sender of a request: an account's root, a user or a role session.
 public struct Principal: Equatable, Sendable {
     public enum Kind: Sendable { case root, user, session }
 
     public let kind: Kind
     public let account: String
-    /// Of the user or of the session; `root` for the root.
+    /// The user or session name, or `root`.
     public let name: String
     public let role: String?
     public let arn: String
-    /// `aws:userid`; it follows from the names, so it is the same on every node and in every run.
+    /// The `aws:userid`, which is derived from the names so that it is stable across nodes and
+    /// runs.
     public let id: String
     public let tags: [PrincipalTag]
-    /// A session is known to policies also by its role.
+    /// The ARN of a session's role, by which policies can also match the session.
     let roleARN: String?
 
     public static func root(account: String) -> Principal {
@@ -63,7 +64,7 @@ public struct Principal: Equatable, Sendable {
         )
     }
 
-    /// Seventeen characters of Base32, as IAM's own.
+    /// Derives 17 Base32 characters from an ARN, in the format of IAM's unique IDs.
     private static func uniquePart(of arn: String) -> String {
         let alphabet = Array("ABCDEFGHIJKLMNOPQRSTUVWXYZ234567".utf8)
         var random = SplitMix64(seed: XXHash64.hash(Array(arn.utf8)))

@@ -1,12 +1,12 @@
-/// What a request says of itself.
+/// Supplies a request's condition keys.
 ///
-/// It is asked only for keys that a policy names, so that nothing else is worked out.
+/// Keys are computed lazily, only when a policy refers to them.
 public protocol RequestContext {
-    /// Nil or empty where the key is absent.
+    /// Returns a key's values, or nil or an empty array if the key is absent.
     func values(of key: ContextKey) -> [String]?
 }
 
-/// A context that is all written down.
+/// A request context with a fixed set of keys.
 public struct FixedContext: RequestContext, Sendable {
     private let entries: [(key: ContextKey, values: [String])]
 

@@ -4,19 +4,19 @@ extension Statement {
         "NotResource", "Condition",
     ]
 
-    init(_ element: Element, kind: Policy.Kind, hasVariables: Bool) throws(PolicyFault) {
+    init(_ element: PolicyElement, kind: Policy.Kind, hasVariables: Bool) throws(PolicyError) {
         try element.expectMembers(among: Self.elements)
-        self.sid = try Self.sid(element["Sid"], kind: kind)
+        self.sid = try Self.parseSid(element["Sid"], kind: kind)
         self.denies = try Self.denies(effect: element.required("Effect"))
-        self.audience = try Self.audience(of: element, kind: kind)
+        self.principals = try Self.parsePrincipals(of: element, kind: kind)
 
-        let actions = try element.either("Action")
-        self.actions = try actions.element.oneOrMore().map(Self.action)
+        let actions = try element.negatableMember("Action")
+        self.actions = try actions.element.oneOrMore().map(Self.parseAction)
         self.excludesActions = actions.isNegated
 
-        let resources = try element.either("Resource")
-        self.resources = try resources.element.oneOrMore().map { (resource) throws(PolicyFault) in
-            try Self.resource(resource, hasVariables: hasVariables)
+        let resources = try element.negatableMember("Resource")
+        self.resources = try resources.element.oneOrMore().map { (resource) throws(PolicyError) in
+            try Self.parseResource(resource, hasVariables: hasVariables)
         }
         self.excludesResources = resources.isNegated
 
@@ -32,41 +32,41 @@ extension Statement {
         self.conditions = conditions
     }
 
-    /// An empty one, which tools write by default, is none.
-    private static func sid(_ element: Element?, kind: Policy.Kind) throws(PolicyFault) -> String? {
+    /// Parses a Sid, treating the empty string that tools write by default as absent.
+    private static func parseSid(_ element: PolicyElement?, kind: Policy.Kind) throws(PolicyError) -> String? {
         guard let element else { return nil }
         let sid = try element.text()
         guard kind == .resource || sid.utf8.allSatisfy(\.isAlphanumeric) else {
-            throw element.fault("may have only the letters A to Z, a to z and digits")
+            throw element.makeError("may have only the letters A to Z, a to z and digits")
         }
         return sid.isEmpty ? nil : sid
     }
 
-    private static func denies(effect: Element) throws(PolicyFault) -> Bool {
+    private static func denies(effect: PolicyElement) throws(PolicyError) -> Bool {
         switch try effect.text() {
         case "Allow": return false
         case "Deny": return true
-        default: throw effect.fault("must be \"Allow\" or \"Deny\"")
+        default: throw effect.makeError("must be \"Allow\" or \"Deny\"")
         }
     }
 
-    private static func audience(
-        of statement: Element,
+    private static func parsePrincipals(
+        of statement: PolicyElement,
         kind: Policy.Kind
-    ) throws(PolicyFault) -> Audience? {
+    ) throws(PolicyError) -> PrincipalMatcher? {
         switch kind {
         case .identity:
             guard let named = statement["Principal"] ?? statement["NotPrincipal"] else {
                 return nil
             }
-            throw named.fault("belongs only in the policy of a resource; leave it out")
+            throw named.makeError("belongs only in the policy of a resource; leave it out")
         case .resource:
-            let (element, isNegated) = try statement.either("Principal")
-            return try Audience(element, isNegated: isNegated)
+            let (element, isNegated) = try statement.negatableMember("Principal")
+            return try PrincipalMatcher(element, isNegated: isNegated)
         }
     }
 
-    private static func action(_ element: Element) throws(PolicyFault) -> Pattern {
+    private static func parseAction(_ element: PolicyElement) throws(PolicyError) -> PolicyWildcardPattern {
         let text = try element.text()
         let parts = text.utf8.split(separator: UInt8(ascii: ":"), omittingEmptySubsequences: false)
         let isAction =
@@ -74,34 +74,34 @@ extension Statement {
             && parts[0].allSatisfy { $0.isAlphanumeric || $0 == UInt8(ascii: "-") }
             && parts[1].allSatisfy { $0.isAlphanumeric || "*?-_".utf8.contains($0) }
         guard isAction || text == "*" else {
-            throw element.fault(
+            throw element.makeError(
                 "must be \"*\" or a service and an action, such as \"dynamodb:Get*\""
             )
         }
-        return Pattern(tokens: text.utf8.map { Pattern.token(of: $0.lowercased) })
+        return PolicyWildcardPattern(tokens: text.utf8.map { PolicyWildcardPattern.token(of: $0.lowercased) })
     }
 
-    private static func resource(
-        _ element: Element,
+    private static func parseResource(
+        _ element: PolicyElement,
         hasVariables: Bool
-    ) throws(PolicyFault) -> Template {
+    ) throws(PolicyError) -> PolicyPatternTemplate {
         var text = try element.text()
         guard text == "*" || text.utf8.starts(with: "arn:".utf8) else {
-            throw element.fault(
+            throw element.makeError(
                 "must be \"*\" or an ARN, such as \"arn:aws:dynamodb:*:*:table/Orders\""
             )
         }
         // IAM completes an ARN that ends early with wildcards.
         let colons = text.utf8.count { $0 == UInt8(ascii: ":") }
-        if colons < Pattern.arnColons, text.utf8.last != UInt8(ascii: "*") {
+        if colons < PolicyWildcardPattern.arnColons, text.utf8.last != UInt8(ascii: "*") {
             text += text.utf8.last == UInt8(ascii: ":") ? "*" : ":*"
         }
-        let template = try Template(text, at: element, wildcards: true, variables: hasVariables)
+        let template = try PolicyPatternTemplate(text, at: element, wildcards: true, variables: hasVariables)
         let head = template.head.tokens
         guard
             !template.hasVariables
-                || head.count(where: { $0 == Pattern.colon }) >= Pattern.arnColons
-        else { throw element.fault("a variable may appear only after the fifth colon of an ARN") }
+                || head.count(where: { $0 == PolicyWildcardPattern.colon }) >= PolicyWildcardPattern.arnColons
+        else { throw element.makeError("a variable may appear only after the fifth colon of an ARN") }
         return template
     }
 }

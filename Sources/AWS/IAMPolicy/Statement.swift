@@ -1,8 +1,8 @@
 /// One rule of a policy: it allows or denies where all of its parts match.
 struct Statement: Sendable {
-    /// What a statement has to say to one request: the first part that fails, or that none does.
+    /// The result of matching a statement: success, or the first element that does not match.
     enum Match {
-        case applies(to: Audience.Reach)
+        case applies(to: PrincipalMatcher.MatchLevel)
         case otherAction
         case otherResource
         case otherPrincipal
@@ -11,51 +11,51 @@ struct Statement: Sendable {
 
     let sid: String?
     let denies: Bool
-    /// In lower case.
-    let actions: [Pattern]
+    /// The action patterns, in lowercase.
+    let actions: [PolicyWildcardPattern]
     let excludesActions: Bool
-    let resources: [Template]
+    let resources: [PolicyPatternTemplate]
     let excludesResources: Bool
-    /// Nil in the policy of an identity, which is about whoever has it.
-    let audience: Audience?
+    /// The principals, or nil in an identity policy, which applies to its holder.
+    let principals: PrincipalMatcher?
     let conditions: [Condition]
 
-    /// Conditions come last, since only they may cost the context any work.
-    func match(_ inquiry: Inquiry) -> Match {
-        guard self.takesAction(of: inquiry) else { return .otherAction }
-        guard self.takesResource(of: inquiry) else { return .otherResource }
-        guard let reach = self.reach(in: inquiry) else { return .otherPrincipal }
-        for index in self.conditions.indices where !self.conditions[index].holds(in: inquiry) {
+    /// Matches the statement, testing conditions last because they make the context compute keys.
+    func match(_ scope: PolicyEvaluationScope) -> Match {
+        guard self.matchesAction(in: scope) else { return .otherAction }
+        guard self.matchesResource(in: scope) else { return .otherResource }
+        guard let matchLevel = self.matchPrincipal(in: scope) else { return .otherPrincipal }
+        for index in self.conditions.indices where !self.conditions[index].isSatisfied(in: scope) {
             return .failsCondition(index: index)
         }
-        return .applies(to: reach)
+        return .applies(to: matchLevel)
     }
 
-    func takesAction(of inquiry: Inquiry) -> Bool {
+    func matchesAction(in scope: PolicyEvaluationScope) -> Bool {
         self.excludesActions
-            != inquiry.matter.question.action.withBytes { bytes in
-                self.actions.contains { $0.matches(bytes, lowercasing: true, &inquiry.budget) }
+            != scope.subject.query.action.withBytes { bytes in
+                self.actions.contains { $0.matches(bytes, lowercasing: true, &scope.budget) }
             }
     }
 
-    func takesResource(of inquiry: Inquiry) -> Bool {
+    func matchesResource(in scope: PolicyEvaluationScope) -> Bool {
         self.excludesResources
-            != inquiry.matter.question.resource.withBytes { bytes in
+            != scope.subject.query.resource.withBytes { bytes in
                 self.resources.contains {
-                    $0.pattern(in: inquiry)?.matches(arn: bytes, &inquiry.budget) ?? false
+                    $0.pattern(in: scope)?.matches(arn: bytes, &scope.budget) ?? false
                 }
             }
     }
 
-    /// Nil where it is about somebody else.
-    func reach(in inquiry: Inquiry) -> Audience.Reach? {
-        guard let audience = self.audience else { return .caller }
-        let matter = inquiry.matter
-        inquiry.budget.spend(Budget.comparison * audience.count)
-        return audience.reach(
-            of: matter.principal,
+    /// Returns how the statement matches the caller, or nil if it names other principals.
+    func matchPrincipal(in scope: PolicyEvaluationScope) -> PrincipalMatcher.MatchLevel? {
+        guard let principals = self.principals else { return .caller }
+        let subject = scope.subject
+        scope.budget.spend(PolicyEvaluationBudget.comparison * principals.count)
+        return principals.matchLevel(
+            of: subject.principal,
             denies: self.denies,
-            hasBoundary: matter.hasBoundary
+            hasBoundary: subject.hasBoundary
         )
     }
 }

@@ -1,17 +1,17 @@
-/// Text is compared as its UTF-8 bytes: `==` would take "é" and "e" with an accent for one key.
+/// Byte-wise UTF-8 comparison, because `==` treats composed and decomposed characters as equal.
 extension String {
     func withBytes<Result>(_ body: (UnsafeBufferPointer<UInt8>) -> Result) -> Result {
         var text = self
         return text.withUTF8(body)
     }
 
-    func hasBytes(of other: String) -> Bool {
+    func equalsBytes(of other: String) -> Bool {
         self.utf8.count == other.utf8.count
             && self.withBytes { own in other.withBytes { own.elementsEqual($0) } }
     }
 
     func equalsIgnoringCase(_ other: String) -> Bool {
-        self.hasBytes(of: other) || self.lowercased().hasBytes(of: other.lowercased())
+        self.equalsBytes(of: other) || self.lowercased().equalsBytes(of: other.lowercased())
     }
 }
 

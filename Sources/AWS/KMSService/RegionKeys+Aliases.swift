@@ -2,11 +2,11 @@ import AWSProtocols
 import JSON
 import Primitives
 
-/// Aliases: a table keeps the key that one named, wherever it points later.
+/// Alias operations; a table keeps its key even if the alias is later retargeted.
 extension RegionKeys {
-    static func aliasName(_ input: KeyInput) throws(ServiceFailure) -> String {
+    static func aliasName(_ input: KMSInput) throws(ServiceFailure) -> String {
         let name = try input.required("AliasName", 1...256)
-        let isPlain = PlainName.isPlain(name, marks: "/_-")
+        let isPlain = PlainName.isPlain(name, punctuation: "/_-")
         guard isPlain, name.hasPrefix("alias/"), name != "alias/" else {
             throw .constraint(
                 name,
@@ -20,37 +20,37 @@ extension RegionKeys {
         return name
     }
 
-    func alias(_ name: String) throws(ServiceFailure) -> Int {
-        guard let place = self.aliases.firstIndex(where: { $0.name == name }) else {
+    func aliasIndex(_ name: String) throws(ServiceFailure) -> Int {
+        guard let index = self.aliases.firstIndex(where: { $0.name == name }) else {
             throw ServiceFailure(.missing(self.arn(name)))
         }
-        return place
+        return index
     }
 
-    mutating func setAlias(_ operation: String, _ input: KeyInput, at now: WallTime)
+    mutating func setAlias(_ operation: String, _ input: KMSInput, at now: WallTime)
         throws(ServiceFailure)
     {
         let name = try Self.aliasName(input)
-        let key = self.keys[try self.place(of: try input.required("TargetKeyId"))].id
+        let key = self.keys[try self.keyIndex(of: try input.required("TargetKeyId"))].id
         if operation == "UpdateAlias" {
-            let place = try self.alias(name)
-            self.aliases[place].key = key
-            self.aliases[place].updatedAt = now
+            let index = try self.aliasIndex(name)
+            self.aliases[index].key = key
+            self.aliases[index].updatedAt = now
         } else if self.aliases.contains(where: { $0.name == name }) {
             let text = "An alias with the name \(self.arn(name)) already exists"
             throw ServiceFailure("AlreadyExistsException", text)
         } else {
             self.aliases.append(AliasRecord(name: name, key: key, createdAt: now, updatedAt: now))
         }
-        guard self.aliases.count <= KeyQuotas.aliases else {
-            throw .limit(KeyQuotas.aliases, "aliases in a region")
+        guard self.aliases.count <= KMSQuotas.aliases else {
+            throw .limitExceeded(KMSQuotas.aliases, "aliases in a region")
         }
-        guard self.aliases.count(where: { $0.key == key }) <= KeyQuotas.aliasesPerKey else {
-            throw .limit(KeyQuotas.aliasesPerKey, "aliases of a key")
+        guard self.aliases.count(where: { $0.key == key }) <= KMSQuotas.aliasesPerKey else {
+            throw .limitExceeded(KMSQuotas.aliasesPerKey, "aliases of a key")
         }
     }
 
-    func listAliases(_ input: KeyInput) throws(ServiceFailure) -> JSONValue {
+    func listAliases(_ input: KMSInput) throws(ServiceFailure) -> JSONValue {
         var aliases = (self.aliases + [self.managedAlias]).sorted { $0.name < $1.name }
         if let name = try input.text("KeyId", 1...2_048) {
             let key = try self.key(name)

@@ -7,7 +7,7 @@ extension RegionKeys {
     /// The name of the only policy that a key has.
     private static let policyName = "default"
 
-    func getPolicy(_ input: KeyInput) throws(ServiceFailure) -> JSONValue {
+    func getPolicy(_ input: KMSInput) throws(ServiceFailure) -> JSONValue {
         let key = try self.key(try input.required("KeyId"))
         try Self.checkPolicyName(input)
         return [
@@ -16,7 +16,7 @@ extension RegionKeys {
         ]
     }
 
-    func listPolicies(_ input: KeyInput) throws(ServiceFailure) -> JSONValue {
+    func listPolicies(_ input: KMSInput) throws(ServiceFailure) -> JSONValue {
         _ = try self.key(try input.required("KeyId"))
         _ = try input.integer("Limit", in: 1...1_000)
         guard input["Marker"] == nil else {
@@ -25,28 +25,28 @@ extension RegionKeys {
         return ["PolicyNames": [.string(Self.policyName)], "Truncated": false]
     }
 
-    mutating func putPolicy(_ input: KeyInput) throws(ServiceFailure) {
-        let place = try self.place(of: try input.required("KeyId"), refused: [])
+    mutating func putPolicy(_ input: KMSInput) throws(ServiceFailure) {
+        let index = try self.keyIndex(of: try input.required("KeyId"), rejecting: [])
         guard input["PolicyName"] != "AWS_RAM" else {
             throw .invalid("The AWS_RAM key policy cannot be set. Use the policy name default.")
         }
         try Self.checkPolicyName(input)
-        self.keys[place].policy = nil
-        self.keys[place].policy = try input.need("Policy", try self.policy(in: input))
+        self.keys[index].policy = nil
+        self.keys[index].policy = try input.require("Policy", try self.policy(in: input))
     }
 
     /// Validates and returns the `Policy` of a request; nil if it has none.
-    func policy(in input: KeyInput) throws(ServiceFailure) -> String? {
+    func policy(in input: KMSInput) throws(ServiceFailure) -> String? {
         let mayLockOut = try input.value("BypassPolicyLockoutSafetyCheck", as: "a boolean") {
             $0.bool
         }
         guard let text = try input.text("Policy", 1...131_072) else { return nil }
-        guard text.utf8.count <= KeyQuotas.policyBytes else {
-            throw .limit(KeyQuotas.policyBytes, "bytes in a key policy")
+        guard text.utf8.count <= KMSQuotas.policyBytes else {
+            throw .limitExceeded(KMSQuotas.policyBytes, "bytes in a key policy")
         }
         let stored = self.keys.reduce(0) { $0 + ($1.policy?.utf8.count ?? 0) }
-        guard stored + text.utf8.count <= KeyQuotas.policyBytesPerRegion else {
-            throw .limit(KeyQuotas.policyBytesPerRegion, "bytes of key policies in a region")
+        guard stored + text.utf8.count <= KMSQuotas.policyBytesPerRegion else {
+            throw .limitExceeded(KMSQuotas.policyBytesPerRegion, "bytes of key policies in a region")
         }
         let statements = try Self.statements(of: text)
         guard mayLockOut == true || statements.contains(where: Self.mayAllowPutKeyPolicy) else {
@@ -57,7 +57,7 @@ extension RegionKeys {
         return text
     }
 
-    private static func checkPolicyName(_ input: KeyInput) throws(ServiceFailure) {
+    private static func checkPolicyName(_ input: KMSInput) throws(ServiceFailure) {
         guard let name = try input.text("PolicyName", 1...128), name != Self.policyName else {
             return
         }
@@ -95,7 +95,7 @@ extension RegionKeys {
     }
 
     /// The policy of a key that was given none: the account may use it, or only DynamoDB.
-    private func defaultPolicy(of key: KeyRecord) -> JSONValue {
+    private func defaultPolicy(of key: KMSKeyRecord) -> JSONValue {
         var statement: JSONValue = [
             "Sid": "Enable IAM User Permissions", "Effect": "Allow",
             "Principal": ["AWS": .string("arn:aws:iam::\(OwnAccount.id):root")],

@@ -1,23 +1,23 @@
 public import JSON
 public import Primitives
 
-/// The one file of all regions, which the supervisor writes and nodes read.
+/// Persists the keys of all regions in one file, which the supervisor writes and nodes read.
 extension RegionKeys {
-    /// Among the files of the services, without its ending.
-    public static let shelfName = "kms"
+    /// The file's name in the services directory, without its extension.
+    public static let storeName = "kms"
 
     public static func saved(_ all: [RegionKeys]) -> JSONValue {
         .object(all.map { JSONValue.Member($0.region, $0.saved) })
     }
 
-    /// Leaves out what cannot be read.
+    /// Restores the keys of all regions, skipping unreadable entries.
     public static func all(saved: JSONValue) -> [RegionKeys] {
         (saved.members ?? []).filter { $0.value.members != nil }.map { member in
             func list(_ name: String) -> [JSONValue] { member.value[name]?.array ?? [] }
             var region = RegionKeys(region: member.name)
-            region.keys = list("keys").prefix(KeyQuotas.keys).compactMap(KeyRecord.init)
-            region.aliases = list("aliases").prefix(KeyQuotas.aliases).compactMap(AliasRecord.init)
-            region.archivals = list("archivals").compactMap(Archival.init)
+            region.keys = list("keys").prefix(KMSQuotas.keys).compactMap(KMSKeyRecord.init)
+            region.aliases = list("aliases").prefix(KMSQuotas.aliases).compactMap(AliasRecord.init)
+            region.archivals = list("archivals").compactMap(TableArchival.init)
             return region
         }
     }
@@ -30,14 +30,14 @@ extension RegionKeys {
     }
 }
 
-extension KeyBook {
+extension KMSKeyStates {
     public init(_ regions: [RegionKeys]) {
         self.init()
-        for region in regions { region.enter(into: &self) }
+        for region in regions { region.export(to: &self) }
     }
 }
 
-extension KeyRecord {
+extension KMSKeyRecord {
     fileprivate var saved: JSONValue {
         var json: JSONValue = [
             "id": .string(self.id), "createdAt": .integer(self.createdAt.nanoseconds),
@@ -65,7 +65,7 @@ extension KeyRecord {
         self.policy = saved["policy"]?.string
         self.rotationDays = saved["rotationDays"]?.int
         self.rotations = saved["rotations"]?.int ?? 0
-        try? self.tag(saved["tags"]?.array ?? [])
+        try? self.addTags(saved["tags"]?.array ?? [])
     }
 }
 
@@ -86,7 +86,7 @@ extension AliasRecord {
     }
 }
 
-extension Archival {
+extension TableArchival {
     fileprivate var saved: JSONValue {
         [
             "table": .string(self.table), "tableId": .string(self.tableID),

@@ -2,21 +2,22 @@ public import AWSProtocols
 public import JSON
 public import Primitives
 
-/// KMS in one region: which keys there are, and whether they can be used.
+/// The KMS keys of one region and their states.
 ///
-/// It reads no clock and tells nobody: its host saves it, and nodes read that as a ``KeyBook``.
+/// It performs no I/O. The host saves it, and nodes load the key states from that file.
 public struct RegionKeys: Equatable, Sendable {
     public let region: String
-    /// Those of clients, the oldest first; a deleted one stays, for the tables that name it.
-    var keys: [KeyRecord] = []
+    /// The customer managed keys, oldest first; deleted ones remain for the tables that refer to
+    /// them.
+    var keys: [KMSKeyRecord] = []
     var aliases: [AliasRecord] = []
-    /// The host's to keep: it alone can ask what tables there are.
-    public var archivals: [Archival] = []
+    /// The table archivals, which the host maintains because only it can list tables.
+    public var archivals: [TableArchival] = []
 
     public init(region: String) { self.region = region }
 
-    /// Carries out a request; one that is refused changes nothing.
-    public mutating func answer(
+    /// Executes a request; a rejected request changes nothing.
+    public mutating func handleRequest(
         _ operation: String,
         _ json: JSONValue,
         _ time: TimeScale,
@@ -24,38 +25,38 @@ public struct RegionKeys: Equatable, Sendable {
     ) throws(ServiceFailure) -> JSONValue {
         var next = self
         next.advance(to: now)
-        let output = try next.perform(operation, KeyInput(json), time, now)
+        let output = try next.perform(operation, KMSInput(json), time, now)
         self = next
         return output
     }
 
-    /// Deletes the keys whose time is up.
+    /// Deletes the keys whose waiting period has ended.
     ///
-    /// - Returns: their ARNs.
+    /// - Returns: The ARNs of the deleted keys.
     @discardableResult
     public mutating func advance(to now: WallTime) -> [String] {
         var deleted: [String] = []
-        for (place, key) in self.keys.enumerated() where key.cause == .pendingDeletion {
+        for (index, key) in self.keys.enumerated() where key.cause == .pendingDeletion {
             guard let due = key.deletionAt, due <= now else { continue }
-            self.keys[place] = KeyRecord(id: key.id, createdAt: key.createdAt, loss: key.loss)
-            self.keys[place].become(.deleted, at: now)
+            self.keys[index] = KMSKeyRecord(id: key.id, createdAt: key.createdAt, loss: key.loss)
+            self.keys[index].setUnavailable(.deleted, at: now)
             self.aliases.removeAll { $0.key == key.id }
             deleted.append(self.arn(key.id))
         }
         return deleted
     }
 
-    /// The keys whose tables are to be archived, by their ARNs, with the beginning of the loss.
-    public func overdue(_ time: TimeScale, at now: WallTime) -> [String: WallTime] {
+    /// Returns the ARNs of keys whose tables must be archived, with the time each became unusable.
+    public func keysDueForArchival(_ time: TimeScale, at now: WallTime) -> [String: WallTime] {
         var found: [String: WallTime] = [:]
         for key in self.keys
-        where key.cause != nil && key.loss?.moment(of: .keyArchival, time, at: now) != nil {
+        where key.cause != nil && key.loss?.effectiveTime(of: .keyArchival, time, at: now) != nil {
             found[self.arn(key.id)] = key.loss?.since
         }
         return found
     }
 
-    public func enter(into book: inout KeyBook) {
+    public func export(to book: inout KMSKeyStates) {
         for key in self.keys {
             book.keys.insert(self.arn(key.id))
             book.losses[self.arn(key.id)] = key.loss
@@ -66,7 +67,7 @@ public struct RegionKeys: Equatable, Sendable {
 
     private mutating func perform(
         _ operation: String,
-        _ input: KeyInput,
+        _ input: KMSInput,
         _ time: TimeScale,
         _ now: WallTime
     ) throws(ServiceFailure) -> JSONValue {
@@ -76,25 +77,25 @@ public struct RegionKeys: Equatable, Sendable {
             let key = try self.key(try input.required("KeyId"), mayBeAlias: true)
             return ["KeyMetadata": key.metadata(in: self.region)]
         case "ListKeys": return try self.listKeys(input)
-        case "EnableKey": try self.change(input) { $0.become(nil, at: now) }
-        case "DisableKey": try self.change(input) { $0.become(.disabled, at: now) }
+        case "EnableKey": try self.updateKey(input) { $0.setUnavailable(nil, at: now) }
+        case "DisableKey": try self.updateKey(input) { $0.setUnavailable(.disabled, at: now) }
         case "ScheduleKeyDeletion": return try self.scheduleDeletion(input, time, at: now)
         case "CancelKeyDeletion": return try self.cancelDeletion(input, at: now)
         case "UpdateKeyDescription":
             let text = try input.required("Description", 0...8_192)
-            try self.change(input) { $0.description = text }
+            try self.updateKey(input) { $0.description = text }
         case "EnableKeyRotation", "DisableKeyRotation", "RotateKeyOnDemand":
             return try self.rotate(operation, input)
         case "GetKeyRotationStatus": return try self.rotationStatus(input)
         case "GetKeyPolicy": return try self.getPolicy(input)
         case "PutKeyPolicy": try self.putPolicy(input)
         case "ListKeyPolicies": return try self.listPolicies(input)
-        case "TagResource", "UntagResource": try self.tag(operation, input)
+        case "TagResource", "UntagResource": try self.updateTags(operation, input)
         case "ListResourceTags":
             let key = try self.key(try input.required("KeyId"))
             return try input.page("Tags", key.tagList, by: "TagKey")
         case "CreateAlias", "UpdateAlias": try self.setAlias(operation, input, at: now)
-        case "DeleteAlias": self.aliases.remove(at: try self.alias(try Self.aliasName(input)))
+        case "DeleteAlias": self.aliases.remove(at: try self.aliasIndex(try Self.aliasName(input)))
         case "ListAliases": return try self.listAliases(input)
         default:
             throw .unsupported(
@@ -107,8 +108,8 @@ public struct RegionKeys: Equatable, Sendable {
 
     func arn(_ name: String) -> String { KeyARN.arn(name, in: self.region) }
 
-    var managed: KeyRecord {
-        KeyRecord(
+    var managed: KMSKeyRecord {
+        KMSKeyRecord(
             id: KeyARN.managedID(in: self.region),
             createdAt: WallTime(nanoseconds: 0),
             description: "The key of DynamoDB tables that name no other",
@@ -122,11 +123,11 @@ public struct RegionKeys: Equatable, Sendable {
         return AliasRecord(name: KeyARN.managedAlias, key: key, createdAt: time, updatedAt: time)
     }
 
-    var present: [KeyRecord] { self.keys.filter { $0.cause != .deleted } + [self.managed] }
+    var existingKeys: [KMSKeyRecord] { self.keys.filter { $0.cause != .deleted } + [self.managed] }
 
-    func key(_ name: String, mayBeAlias: Bool = false) throws(ServiceFailure) -> KeyRecord {
+    func key(_ name: String, mayBeAlias: Bool = false) throws(ServiceFailure) -> KMSKeyRecord {
         var arn = self.arn(name)
-        guard KeyARN.region(of: arn) == self.region else { throw ServiceFailure(.foreign(arn)) }
+        guard KeyARN.region(of: arn) == self.region else { throw ServiceFailure(.wrongRegion(arn)) }
         if KeyARN.isAlias(arn) {
             guard mayBeAlias else {
                 let text = "Key Aliases are not supported for this operation."
@@ -135,35 +136,35 @@ public struct RegionKeys: Equatable, Sendable {
             let alias = (self.aliases + [self.managedAlias]).first { self.arn($0.name) == arn }
             arn = alias.map { self.arn($0.key) } ?? arn
         }
-        guard let key = self.present.first(where: { self.arn($0.id) == arn }) else {
+        guard let key = self.existingKeys.first(where: { self.arn($0.id) == arn }) else {
             throw ServiceFailure(.missing(arn))
         }
         return key
     }
 
-    /// The place of a key of clients, which is in none of the states that are `refused`.
-    func place(of name: String, refused: [KeyLoss.Cause] = [.pendingDeletion])
+    /// Returns the index of a customer managed key, or throws if it is in a rejected state.
+    func keyIndex(of name: String, rejecting: [KeyLoss.Cause] = [.pendingDeletion])
         throws(ServiceFailure) -> Int
     {
         let key = try self.key(name)
-        guard let place = self.keys.firstIndex(where: { $0.id == key.id }) else {
+        guard let index = self.keys.firstIndex(where: { $0.id == key.id }) else {
             let text = "\(self.arn(key.id)) is managed by AWS and cannot be modified."
             throw ServiceFailure("AccessDeniedException", text)
         }
-        if let loss = key.loss, let cause = key.cause, refused.contains(cause) {
-            throw ServiceFailure(loss.refusal(of: self.arn(key.id)))
+        if let loss = key.loss, let cause = key.cause, rejecting.contains(cause) {
+            throw ServiceFailure(loss.rejection(of: self.arn(key.id)))
         }
-        return place
+        return index
     }
 
-    private mutating func change(_ input: KeyInput, _ body: (inout KeyRecord) -> Void)
+    private mutating func updateKey(_ input: KMSInput, _ body: (inout KMSKeyRecord) -> Void)
         throws(ServiceFailure)
     {
-        let place = try self.place(of: try input.required("KeyId"))
-        body(&self.keys[place])
+        let index = try self.keyIndex(of: try input.required("KeyId"))
+        body(&self.keys[index])
     }
 }
 
 extension ServiceFailure {
-    init(_ refusal: KeyRefusal) { self.init(refusal.code, refusal.message) }
+    init(_ rejection: KMSKeyRejection) { self.init(rejection.code, rejection.message) }
 }

@@ -1,10 +1,10 @@
 public import JSON
 
-/// A bill for programs; money is in US dollars a month.
+/// The JSON form of a bill, with amounts in US dollars per month.
 extension Bill {
     public var json: JSONValue {
         [
-            "hoursAMonth": .figure(Month.hours),
+            "hoursAMonth": .quantity(MonthlyCostModel.hours),
             "prices": .array(
                 self.origins.map { ["date": .string($0.date), "source": .string($0.source)] }
             ),
@@ -24,8 +24,8 @@ extension TableBill {
         }
         let breakEvens = self.breakEvens.map { point -> JSONValue in
             [
-                "plan": .string(point.plan.rawValue), "utilisation": .figure(point.utilisation),
-                "cheaperFrom": .figure(point.threshold),
+                "plan": .string(point.plan.rawValue), "utilisation": .quantity(point.utilisation),
+                "cheaperFrom": .quantity(point.threshold),
                 "cheaperFromUnitsPerSecond": point.rate?.json ?? .null,
                 "isCheaper": .bool(point.isCheaper), "isExceeded": .bool(point.isExceeded),
             ]
@@ -34,7 +34,7 @@ extension TableBill {
             "table": .string(self.name), "plan": .string(self.plan.rawValue),
             "total": self.total.json, "lines": .array(self.lines.map(\.json)),
             "alternatives": .array(alternatives), "breakEven": .array(breakEvens),
-            "infrequentAccessFromGB": self.infrequentAccessFrom.map { .figure($0) } ?? .null,
+            "infrequentAccessFromGB": self.infrequentAccessBreakEven.map { .quantity($0) } ?? .null,
         ]
     }
 }
@@ -46,8 +46,8 @@ extension CacheBill {
             "nodes": .integer(self.nodes), "nodeType": .string(Self.nodeType),
             "cost": self.cost.json, "saved": self.isAssumed ? .null : self.saved.json,
             "savedAtMost": self.savedAtMost.json,
-            "paysFromUnitsPerSecond": self.paysFrom.map { .figure($0) } ?? .null,
-            "paysFromShare": self.paysFromShare.map { .figure($0) } ?? .null,
+            "paysFromUnitsPerSecond": self.breakEvenRate.map { .quantity($0) } ?? .null,
+            "paysFromShare": self.breakEvenHitRatio.map { .quantity($0) } ?? .null,
         ]
     }
 }
@@ -67,11 +67,12 @@ extension Bill.Line {
     }
 }
 
-extension Amount {
-    /// What is not whole has no `dollars`, so that no program takes it for them.
+extension CostAmount {
+    /// The amount as JSON, where `dollars` is null if incomplete so that it is not mistaken for a
+    /// total.
     fileprivate var json: JSONValue {
-        var json: JSONValue = ["dollars": self.isWhole ? .figure(self.dollars) : .null]
-        if !self.isWhole { json["atLeast"] = .figure(self.dollars) }
+        var json: JSONValue = ["dollars": self.isComplete ? .quantity(self.dollars) : .null]
+        if !self.isComplete { json["atLeast"] = .quantity(self.dollars) }
         if !self.unpriced.isEmpty {
             json["unpriced"] = .array(self.unpriced.sorted().map { .string($0) })
         }

@@ -1,39 +1,39 @@
-/// What a month would cost that is like an observation throughout.
+/// The monthly cost of sustaining the observed usage.
 public struct Bill: Sendable {
-    /// What one resource costs.
+    /// The cost of one resource.
     public struct Line: Sendable {
-        public var resource: Resource
-        /// Units a second, with all that the requests stand for; nil when nothing was observed.
+        public var resource: BilledResource
+        /// The average units per second after scaling, or nil if nothing was observed.
         public var average: Throughput?
         public var peak: Throughput?
-        public var reads = Amount.zero
-        public var writes = Amount.zero
-        public var replicatedWrites = Amount.zero
-        public var storage = Amount.zero
-        public var streams = Amount.zero
+        public var reads = CostAmount.zero
+        public var writes = CostAmount.zero
+        public var replicatedWrites = CostAmount.zero
+        public var storage = CostAmount.zero
+        public var streams = CostAmount.zero
 
-        /// What goes by the capacity mode.
-        var throughput: Amount { self.reads + self.writes + self.replicatedWrites }
-        public var total: Amount { self.throughput + self.storage + self.streams }
+        /// The part of the cost that depends on the capacity mode.
+        var throughput: CostAmount { self.reads + self.writes + self.replicatedWrites }
+        public var total: CostAmount { self.throughput + self.storage + self.streams }
     }
 
-    public let observation: Observation
+    public let observation: UsageObservation
     public let origins: [PriceList.Origin]
-    /// By name.
+    /// The table bills, sorted by name.
     public let tables: [TableBill]
-    /// By region: of those that have DAX, or reads.
+    /// The DAX estimates for regions that have a cache or reads, sorted by region.
     public let caches: [CacheBill]
 
-    public init(_ observation: Observation, _ prices: PriceList) {
+    public init(_ observation: UsageObservation, _ prices: PriceList) {
         self.observation = observation
         self.origins = prices.origins
-        let month = Month(observation, prices)
-        // Tables of one name are one only if they are replicas of each other.
-        let tables = Dictionary(grouping: observation.uses) { use in
-            let name = use.resource.name
-            return Resource.Name(
+        let month = MonthlyCostModel(observation, prices)
+        // Tables with the same name are grouped only if they are replicas of each other.
+        let tables = Dictionary(grouping: observation.uses) { usage in
+            let name = usage.resource.name
+            return BilledResource.Name(
                 table: name.table,
-                region: use.resource.isGlobal ? "" : name.region
+                region: usage.resource.isGlobal ? "" : name.region
             )
         }
         self.tables = tables.sorted { $0.key < $1.key }.map { TableBill($0.value, month) }
@@ -42,80 +42,81 @@ public struct Bill: Sendable {
         self.caches = regions.sorted().map { CacheBill(in: $0, observation, month) }
     }
 
-    public var total: Amount {
+    public var total: CostAmount {
         self.tables.sum(\.total) + self.caches.filter { !$0.isAssumed }.sum(\.cost)
     }
 }
 
 /// How a table's throughput is paid for.
-public enum Plan: String, CaseIterable, Sendable {
+public enum CapacityPlan: String, CaseIterable, Sendable {
     case onDemand
     /// Just enough for the observed peak, all month.
     case provisionedForPeak
     case provisionedAsSet
 }
 
-/// The arithmetic: from what one resource was used for to what it costs.
-struct Month {
-    /// As AWS's calculator has it.
+/// Converts a resource's observed usage to a monthly cost.
+struct MonthlyCostModel {
+    /// The hours in a month, as in the AWS Pricing Calculator.
     static let hours = 730.0
     static let seconds = hours * 3_600
     static let gigabyte = Double(1 << 30)
-    /// What the service adds to each item that it stores, and to one of a global table.
+    /// The bytes that DynamoDB adds to each stored item, in regional and in global tables.
     private static let itemOverhead = (single: 100.0, global: 148.0)
 
     let prices: PriceList
-    /// From an observed quantity to one a second.
+    /// The factor that converts an observed total to a rate per second.
     private let rate: Double
-    private let standsFor: Double
-    private let isBlank: Bool
+    private let scaleFactor: Double
+    private let hasNoData: Bool
 
-    init(_ observation: Observation, _ prices: PriceList) {
+    init(_ observation: UsageObservation, _ prices: PriceList) {
         self.prices = prices
-        self.rate = observation.isBlank ? 0 : 1 / observation.seconds
-        self.isBlank = observation.isBlank
-        self.standsFor = observation.standsFor
+        self.rate = observation.hasNoData ? 0 : 1 / observation.seconds
+        self.hasNoData = observation.hasNoData
+        self.scaleFactor = observation.scaleFactor
     }
 
-    func average(of use: Observation.Use) -> Throughput {
-        use.traffic.units * (self.rate * self.standsFor)
+    func average(of usage: UsageObservation.ResourceUsage) -> Throughput {
+        usage.traffic.units * (self.rate * self.scaleFactor)
     }
 
-    /// Read units a second that a cache has answered.
-    func cached(of use: Observation.Use) -> Double {
-        use.traffic.cachedReads * self.rate * self.standsFor
+    /// Returns the read units per second that a cache served.
+    func cachedReadRate(of usage: UsageObservation.ResourceUsage) -> Double {
+        usage.traffic.cachedReads * self.rate * self.scaleFactor
     }
 
-    /// Nil on demand.
-    func capacity(of use: Observation.Use, _ plan: Plan) -> Throughput? {
-        // Sums of fractions may end just above a whole number.
-        func whole(_ peak: Double) -> Double { max(1, (peak * self.standsFor - 1e-6).rounded(.up)) }
+    /// Returns the provisioned capacity under a plan, or nil for on-demand mode.
+    func capacity(of usage: UsageObservation.ResourceUsage, _ plan: CapacityPlan) -> Throughput? {
+        // Round up, tolerating floating-point sums that are slightly above an integer.
+        func wholeUnits(_ peak: Double) -> Double { max(1, (peak * self.scaleFactor - 1e-6).rounded(.up)) }
         switch plan {
         case .onDemand: return nil
-        case .provisionedAsSet: return use.resource.provisioned
+        case .provisionedAsSet: return usage.resource.provisioned
         case .provisionedForPeak:
-            // What was there for less time than a peak is averaged over needed more than that.
-            let presence = use.resource.presence
+            // The peak average understates a resource that existed for less than the averaging
+            // window.
+            let presence = usage.resource.presence
             let isBrief = presence > 0 && presence < 1
-            let meanwhile = use.traffic.units * (isBrief ? self.rate / presence : 0)
+            let meanwhile = usage.traffic.units * (isBrief ? self.rate / presence : 0)
             return Throughput(
-                reads: whole(max(use.peak.reads, meanwhile.reads)),
-                writes: whole(max(use.peak.writes, meanwhile.writes))
+                reads: wholeUnits(max(usage.peak.reads, meanwhile.reads)),
+                writes: wholeUnits(max(usage.peak.writes, meanwhile.writes))
             )
         }
     }
 
-    func line(_ use: Observation.Use, _ plan: Plan, _ tableClass: StorageClass) -> Bill.Line {
-        let resource = use.resource
+    func line(_ usage: UsageObservation.ResourceUsage, _ plan: CapacityPlan, _ tableClass: StorageClass) -> Bill.Line {
+        let resource = usage.resource
         let region = resource.name.region
         var line = Bill.Line(resource: resource)
         var (reads, writes) =
-            self.capacity(of: use, plan).map { self.provisioned($0, resource, tableClass) }
-            ?? self.onDemand(self.average(of: use), resource, tableClass)
-        if !self.isBlank {
-            (line.average, line.peak) = (self.average(of: use), use.peak * self.standsFor)
+            self.capacity(of: usage, plan).map { self.provisionedCost($0, resource, tableClass) }
+            ?? self.onDemandCost(self.average(of: usage), resource, tableClass)
+        if !self.hasNoData {
+            (line.average, line.peak) = (self.average(of: usage), usage.peak * self.scaleFactor)
         } else if plan != .provisionedAsSet || resource.provisioned == nil {
-            (reads.isUncounted, writes.isUncounted) = (true, true)
+            (reads.hasUnknownQuantity, writes.hasUnknownQuantity) = (true, true)
         }
         line.reads = reads
         if resource.isReplicated { line.replicatedWrites = writes } else { line.writes = writes }
@@ -125,38 +126,38 @@ struct Month {
             let gigabytes = (size.bytes + size.items * overhead) / Self.gigabyte
             line.storage = self.prices.cost(of: gigabytes, .storage, tableClass, in: region)
         } else {
-            line.storage.isUncounted = true
+            line.storage.hasUnknownQuantity = true
         }
-        // Consumers ask by the clock, however much is written.
-        let calls = use.traffic.streamReads * self.rate * Self.seconds / 1e6
+        // Stream consumers poll at a fixed rate, so their calls are not scaled with the traffic.
+        let calls = usage.traffic.streamReads * self.rate * Self.seconds / 1e6
         line.streams = self.prices.cost(of: calls, .streamReads, in: region)
-        line.streams.isUncounted = self.isBlank
+        line.streams.hasUnknownQuantity = self.hasNoData
         return line
     }
 
-    /// Of so many units a second.
-    func onDemand(_ rate: Throughput, _ resource: Resource, _ tableClass: StorageClass)
-        -> (reads: Amount, writes: Amount)
+    /// Returns the monthly on-demand cost of a rate in units per second.
+    func onDemandCost(_ rate: Throughput, _ resource: BilledResource, _ tableClass: StorageClass)
+        -> (reads: CostAmount, writes: CostAmount)
     {
         let write: Charge = resource.isReplicated ? .replicatedWrites : .writes
-        return self.cost(rate * (Self.seconds / 1e6), .reads, write, resource, tableClass)
+        return self.cost(of: rate * (Self.seconds / 1e6), read: .reads, write: write, resource: resource, tableClass: tableClass)
     }
 
-    private func provisioned(_ units: Throughput, _ resource: Resource, _ tableClass: StorageClass)
-        -> (reads: Amount, writes: Amount)
+    private func provisionedCost(_ units: Throughput, _ resource: BilledResource, _ tableClass: StorageClass)
+        -> (reads: CostAmount, writes: CostAmount)
     {
         let write: Charge = resource.isReplicated ? .replicatedWriteCapacity : .writeCapacity
         let hours = Self.hours * resource.presence
-        return self.cost(units * hours, .readCapacity, write, resource, tableClass)
+        return self.cost(of: units * hours, read: .readCapacity, write: write, resource: resource, tableClass: tableClass)
     }
 
     private func cost(
-        _ quantity: Throughput,
-        _ read: Charge,
-        _ write: Charge,
-        _ resource: Resource,
-        _ tableClass: StorageClass
-    ) -> (reads: Amount, writes: Amount) {
+        of quantity: Throughput,
+        read: Charge,
+        write: Charge,
+        resource: BilledResource,
+        tableClass: StorageClass
+    ) -> (reads: CostAmount, writes: CostAmount) {
         let region = resource.name.region
         return (
             self.prices.cost(of: quantity.reads, read, tableClass, in: region),
@@ -165,7 +166,7 @@ struct Month {
     }
 }
 
-extension Resource {
-    /// Indexes are written by each region for itself.
+extension BilledResource {
+    /// Whether writes are billed as replicated; each region writes its indexes locally.
     fileprivate var isReplicated: Bool { self.isGlobal && self.name.index == nil }
 }

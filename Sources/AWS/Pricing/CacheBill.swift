@@ -1,57 +1,59 @@
-/// What DAX costs in a region, against the reads that it answers or could answer.
+/// Compares the cost of DAX in a region with the reads that it serves or could serve.
 ///
-/// Reads are priced as on demand: capacity that is provisioned costs the same until it is lowered.
+/// Reads use on-demand prices, because provisioned capacity costs the same until it is lowered.
 public struct CacheBill: Sendable {
-    /// The smallest that the service has.
+    /// The smallest DAX node type.
     public static let nodeType = "dax.t3.small"
-    /// The fewest that the service advises for production.
+    /// The minimum node count that AWS recommends for production.
     private static let assumedNodes = 3
 
     public let region: String
-    /// The region has no DAX.
+    /// Whether the estimate is hypothetical because the region has no DAX cluster.
     public let isAssumed: Bool
     public let nodes: Int
-    public let cost: Amount
-    /// Read units a second that hits have answered, and what they would have cost.
+    public let cost: CostAmount
+    /// The read units per second served from the cache, which would have cost `saved`.
     public let hitUnits: Double
-    public let saved: Amount
-    /// Likewise with the reads that tables have answered, strong ones too: no cache saves more.
+    public let saved: CostAmount
+    /// All read units per second, including strong reads, whose cost `savedAtMost` bounds the
+    /// savings.
     public let readUnits: Double
-    public let savedAtMost: Amount
-    /// Hits of so many read units a second pay for the nodes; nil where a price is missing.
-    public let paysFrom: Double?
+    public let savedAtMost: CostAmount
+    /// The cached read units per second that pay for the nodes, or nil if a price is missing.
+    public let breakEvenRate: Double?
 
-    /// The same as a share of all read units; above one no hit rate is enough.
-    public var paysFromShare: Double? {
-        self.readUnits > 0 ? self.paysFrom.map { $0 / self.readUnits } : nil
+    /// The break-even rate as a fraction of all read units; above 1, the cache cannot pay for
+    /// itself.
+    public var breakEvenHitRatio: Double? {
+        self.readUnits > 0 ? self.breakEvenRate.map { $0 / self.readUnits } : nil
     }
 
-    init(in region: String, _ observation: Observation, _ month: Month) {
+    init(in region: String, _ observation: UsageObservation, _ month: MonthlyCostModel) {
         let uses = observation.uses.filter { $0.resource.name.region == region }
         let clusters = observation.caches.filter { $0.region == region }
-        func price(_ rate: Double, _ tableClass: StorageClass) -> Amount {
-            month.prices.cost(of: rate * Month.seconds / 1e6, .reads, tableClass, in: region)
+        func price(_ rate: Double, _ tableClass: StorageClass) -> CostAmount {
+            month.prices.cost(of: rate * MonthlyCostModel.seconds / 1e6, .reads, tableClass, in: region)
         }
-        func all(_ use: Observation.Use) -> Double {
-            month.cached(of: use) + month.average(of: use).reads
+        func all(_ use: UsageObservation.ResourceUsage) -> Double {
+            month.cachedReadRate(of: use) + month.average(of: use).reads
         }
         let nodes = clusters.isEmpty ? Self.assumedNodes : clusters.reduce(0) { $0 + $1.nodes }
-        let cost = month.prices.cost(of: Double(nodes) * Month.hours, .cacheNode, in: region)
+        let cost = month.prices.cost(of: Double(nodes) * MonthlyCostModel.hours, .cacheNode, in: region)
         let units = uses.reduce(0) { $0 + all($1) }
-        var saved = uses.sum { price(month.cached(of: $0), $0.resource.tableClass) }
+        var saved = uses.sum { price(month.cachedReadRate(of: $0), $0.resource.tableClass) }
         var most = uses.sum { price(all($0), $0.resource.tableClass) }
-        (saved.isUncounted, most.isUncounted) = (observation.isBlank, observation.isBlank)
-        // In the observed mix of table classes, if there is one.
+        (saved.hasUnknownQuantity, most.hasUnknownQuantity) = (observation.hasNoData, observation.hasNoData)
+        // Price reads at the observed mix of table classes, if there were any.
         let (worth, rate) = units > 0 ? (most, units) : (price(1, .standard), 1)
         self.region = region
         self.isAssumed = clusters.isEmpty
         self.nodes = nodes
         self.cost = cost
-        self.hitUnits = uses.reduce(0) { $0 + month.cached(of: $1) }
+        self.hitUnits = uses.reduce(0) { $0 + month.cachedReadRate(of: $1) }
         self.saved = saved
         self.readUnits = units
         self.savedAtMost = most
-        self.paysFrom =
-            (cost + worth).isWhole && worth.dollars > 0 ? rate * cost.dollars / worth.dollars : nil
+        self.breakEvenRate =
+            (cost + worth).isComplete && worth.dollars > 0 ? rate * cost.dollars / worth.dollars : nil
     }
 }

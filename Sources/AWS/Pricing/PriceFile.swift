@@ -1,6 +1,6 @@
 import JSON
 
-/// Why a file has no prices; the text goes on from the file's name.
+/// An error in a price file, whose message is phrased to follow the file's name.
 public struct PriceFileError: Error, Equatable, Sendable {
     public var message: String
 
@@ -8,7 +8,7 @@ public struct PriceFileError: Error, Equatable, Sendable {
 }
 
 extension PriceList {
-    /// Beyond any price, and small enough for all sums to be finite.
+    /// An upper bound that exceeds any real price and keeps all sums finite.
     private static let priceMax = 1e9
 
     /// Reads a file like `Data/prices.json`, or an offer file of the AWS Price List.
@@ -20,7 +20,7 @@ extension PriceList {
         if self.prices.isEmpty { throw PriceFileError("has no DynamoDB price in US dollars") }
     }
 
-    // MARK: Atoll's own
+    // MARK: Atoll's format
 
     private init(own json: JSONValue) throws(PriceFileError) {
         guard let date = json["date"]?.string, let source = json["source"]?.string,
@@ -30,11 +30,11 @@ extension PriceList {
         for region in regions {
             for member in try Self.members(of: region) {
                 guard let tableClass = StorageClass(rawValue: member.name) else {
-                    try self.take(member, nil, in: region.name)
+                    try self.addPrice(member, nil, in: region.name)
                     continue
                 }
                 for price in try Self.members(of: member) {
-                    try self.take(price, tableClass, in: region.name)
+                    try self.addPrice(price, tableClass, in: region.name)
                 }
             }
         }
@@ -49,13 +49,13 @@ extension PriceList {
         return members
     }
 
-    /// A number, or for a price that is unchecked a text such as `"~0.25"`.
-    private mutating func take(
+    /// Adds a price given as a number, or as a string such as `"~0.25"` if it is unverified.
+    private mutating func addPrice(
         _ member: JSONValue.Member,
         _ tableClass: StorageClass?,
         in region: String
     ) throws(PriceFileError) {
-        let known = Charge.allCases.filter { $0.goesByClass == (tableClass != nil) }
+        let known = Charge.allCases.filter { $0.dependsOnTableClass == (tableClass != nil) }
         guard let charge = known.first(where: { $0.rawValue == member.name }) else {
             let classes = tableClass == nil ? StorageClass.allCases.map(\.rawValue) : []
             let names = (classes + known.map(\.rawValue)).joined(separator: ", ")
@@ -68,7 +68,7 @@ extension PriceList {
             throw PriceFileError("has an invalid price for \"\(member.name)\" in \(region)")
         }
         self.prices[Item(charge, tableClass ?? .standard, in: region)] =
-            Amount(dollars: dollars, isUnchecked: recalled != nil)
+            CostAmount(dollars: dollars, isUnchecked: recalled != nil)
     }
 
     private static func price(_ text: String?) -> Double? {
@@ -98,16 +98,16 @@ extension PriceList {
         for product in json["products"]?.members ?? [] {
             let attributes = product.value["attributes"]
             guard let region = attributes?["regionCode"]?.string,
-                let (type, tableClass) = Self.usage(attributes?["usagetype"]?.string ?? ""),
+                let (type, tableClass) = Self.parseUsageType(attributes?["usagetype"]?.string ?? ""),
                 let dollars = termsBySKU[product.name].flatMap(Self.lastTier)
             else { continue }
             self.prices[Item(type.charge, tableClass, in: region)] =
-                Amount(dollars: dollars * type.units)
+                CostAmount(dollars: dollars * type.units)
         }
     }
 
     /// Reads `EUC1-IA-ReadRequestUnits`; us-east-1 has no prefix.
-    private static func usage(_ type: String) -> ((charge: Charge, units: Double), StorageClass)? {
+    private static func parseUsageType(_ type: String) -> ((charge: Charge, units: Double), StorageClass)? {
         let withoutRegion = type.drop { $0 != "-" }.dropFirst()
         for name in [type[...], withoutRegion] {
             let isInfrequent = name.hasPrefix("IA-")

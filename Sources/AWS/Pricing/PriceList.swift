@@ -1,30 +1,32 @@
 import Primitives
 
-/// What DynamoDB's bill charges for, named as in a price file.
+/// A billable item of DynamoDB, named as in a price file.
 public enum Charge: String, CaseIterable, Sendable {
     case reads = "millionReads"
     case writes = "millionWrites"
-    /// All writes of a global table, in every region; those of its indexes are plain ones.
+    /// Writes to a global table, billed in every region; its index writes are billed as ordinary
+    /// ones.
     case replicatedWrites = "millionReplicatedWrites"
     case readCapacity = "readUnitHour"
     case writeCapacity = "writeUnitHour"
     case replicatedWriteCapacity = "replicatedWriteUnitHour"
     case storage = "gigabyteMonth"
     case streamReads = "millionGetRecords"
-    /// Of the type that ``CacheBill/nodeType`` names.
+    /// One hour of a node of type ``CacheBill/nodeType``.
     case cacheNode = "daxNodeHour"
 
-    /// Whether its price is that of a table class.
-    var goesByClass: Bool { self != .streamReads && self != .cacheNode }
+    /// Whether the price differs between table classes.
+    var dependsOnTableClass: Bool { self != .streamReads && self != .cacheNode }
 
-    /// What it costs as much as, since November 2024, unless a price file says otherwise.
-    fileprivate var plain: Charge {
+    /// The charge whose price applies by default; replicated and ordinary writes cost the same
+    /// since November 2024.
+    fileprivate var fallback: Charge {
         self == .replicatedWrites
             ? .writes : self == .replicatedWriteCapacity ? .writeCapacity : self
     }
 }
 
-/// In the words of the service's API.
+/// A table class, named as in DynamoDB's API.
 public enum StorageClass: String, CaseIterable, Sendable {
     case standard = "STANDARD"
     case infrequentAccess = "STANDARD_INFREQUENT_ACCESS"
@@ -47,15 +49,15 @@ public struct PriceList: Sendable {
         init(_ charge: Charge, _ tableClass: StorageClass, in region: String) {
             self.region = region
             self.charge = charge
-            self.tableClass = charge.goesByClass ? tableClass : nil
+            self.tableClass = charge.dependsOnTableClass ? tableClass : nil
         }
     }
 
-    /// The one that counts first, then those that fill its gaps.
+    /// The price sources, in order of precedence.
     public internal(set) var origins: [Origin]
-    var prices: [Item: Amount] = [:]
+    var prices: [Item: CostAmount] = [:]
 
-    /// The prices that Atoll brings.
+    /// The prices that ship with Atoll.
     public static let builtIn: PriceList = {
         guard let list = try? PriceList(file: EmbeddedFiles.bytes(of: "prices.json")) else {
             preconditionFailure("Data/prices.json is a price file")
@@ -63,26 +65,26 @@ public struct PriceList: Sendable {
         return list
     }()
 
-    /// These prices, and where there are none the others.
-    public func over(_ others: PriceList) -> PriceList {
+    /// Returns these prices, with any gaps filled from `others`.
+    public func overriding(_ others: PriceList) -> PriceList {
         var list = self
         list.origins += others.origins
         list.prices.merge(others.prices) { own, _ in own }
         return list
     }
 
-    /// What so much of something costs; nothing of it costs nothing, whatever the price is.
+    /// Returns the cost of a quantity; a zero quantity is free even if the price is unknown.
     public func cost(
         of quantity: Double,
         _ charge: Charge,
         _ tableClass: StorageClass = .standard,
         in region: String
-    ) -> Amount {
+    ) -> CostAmount {
         guard quantity > 0 else { return .zero }
         let price =
             self.prices[Item(charge, tableClass, in: region)]
-            ?? self.prices[Item(charge.plain, tableClass, in: region)]
-        guard var amount = price else { return Amount(dollars: 0, unpriced: [region]) }
+            ?? self.prices[Item(charge.fallback, tableClass, in: region)]
+        guard var amount = price else { return CostAmount(dollars: 0, unpriced: [region]) }
         amount.dollars *= quantity
         return amount
     }

@@ -1,22 +1,23 @@
-/// What a table costs with its replicas and indexes, which share one capacity mode, and what it
-/// would cost otherwise.
+/// The cost of a table with its replicas and indexes, under its current and alternative settings.
+///
+/// Replicas and indexes share the table's capacity mode.
 public struct TableBill: Sendable {
     public struct Alternative: Sendable {
-        public var plan: Plan
+        public var plan: CapacityPlan
         public var tableClass: StorageClass
-        public var total: Amount
+        public var total: CostAmount
     }
 
-    /// From when on some provisioned capacity is cheaper than to pay on demand.
+    /// The utilization above which provisioned capacity is cheaper than on-demand mode.
     ///
-    /// Reads and writes, regions and indexes count by their prices.
+    /// Reads, writes, regions and indexes are weighted by their prices.
     public struct BreakEven: Sendable {
-        public var plan: Plan
+        public var plan: CapacityPlan
         /// The share of the capacity that is used on average.
         public var utilisation: Double
-        /// The share from which on it is cheaper.
+        /// The utilization above which the plan is cheaper.
         public var threshold: Double
-        /// The same as units a second, in the observed mix; nil without traffic.
+        /// The threshold in units per second at the observed mix, or nil without traffic.
         public var rate: Throughput?
         /// The observed peak is more than the capacity.
         public var isExceeded: Bool
@@ -24,23 +25,23 @@ public struct TableBill: Sendable {
         public var isCheaper: Bool { self.utilisation > self.threshold }
     }
 
-    /// As it is set, by region, each table before its indexes.
+    /// The costs under the current settings, by region, with each table before its indexes.
     public let lines: [Bill.Line]
-    public let plan: Plan
+    public let plan: CapacityPlan
     public let alternatives: [Alternative]
-    /// Of the plans with capacity; none where a price is missing.
+    /// The break-even points of the provisioned plans whose prices are all known.
     public let breakEvens: [BreakEven]
-    /// With so many gigabytes in each region Standard-IA is cheaper, in the mode that is set.
-    public let infrequentAccessFrom: Double?
+    /// The gigabytes per region above which Standard-IA is cheaper, in the current capacity mode.
+    public let infrequentAccessBreakEven: Double?
 
     public var name: String { self.lines[0].resource.name.table }
-    public var total: Amount { self.lines.sum(\.total) }
+    public var total: CostAmount { self.lines.sum(\.total) }
 
-    init(_ uses: [Observation.Use], _ month: Month) {
+    init(_ uses: [UsageObservation.ResourceUsage], _ month: MonthlyCostModel) {
         let uses = uses.sorted { $0.resource.name < $1.resource.name }
         let isProvisioned = uses.contains { $0.resource.provisioned != nil }
-        let plans = Plan.allCases.filter { isProvisioned || $0 != .provisionedAsSet }
-        let plan: Plan = isProvisioned ? .provisionedAsSet : .onDemand
+        let plans = CapacityPlan.allCases.filter { isProvisioned || $0 != .provisionedAsSet }
+        let plan: CapacityPlan = isProvisioned ? .provisionedAsSet : .onDemand
         self.plan = plan
         self.lines = uses.map { month.line($0, plan, $0.resource.tableClass) }
         self.alternatives = StorageClass.allCases.flatMap { tableClass in
@@ -50,13 +51,13 @@ public struct TableBill: Sendable {
             }
         }
         self.breakEvens = plans.compactMap { BreakEven($0, uses, month) }
-        self.infrequentAccessFrom = Self.infrequentAccessFrom(plan, uses, month)
+        self.infrequentAccessBreakEven = Self.infrequentAccessBreakEven(plan, uses, month)
     }
 
-    private static func infrequentAccessFrom(
-        _ plan: Plan,
-        _ uses: [Observation.Use],
-        _ month: Month
+    private static func infrequentAccessBreakEven(
+        _ plan: CapacityPlan,
+        _ uses: [UsageObservation.ResourceUsage],
+        _ month: MonthlyCostModel
     ) -> Double? {
         let regions = Set(uses.map(\.resource.name.region)).sorted()
         let (throughput, gigabyte) = (
@@ -67,14 +68,14 @@ public struct TableBill: Sendable {
             }
         )
         let saved = gigabyte[0].dollars - gigabyte[1].dollars
-        guard (throughput + gigabyte).allSatisfy(\.isWhole), saved > 0 else { return nil }
+        guard (throughput + gigabyte).allSatisfy(\.isComplete), saved > 0 else { return nil }
         return max(0, throughput[1].dollars - throughput[0].dollars) / saved
     }
 }
 
 extension TableBill.BreakEven {
-    fileprivate init?(_ plan: Plan, _ uses: [Observation.Use], _ month: Month) {
-        var (fixed, used, full) = (Amount.zero, Amount.zero, Amount.zero)
+    fileprivate init?(_ plan: CapacityPlan, _ uses: [UsageObservation.ResourceUsage], _ month: MonthlyCostModel) {
+        var (fixed, used, full) = (CostAmount.zero, CostAmount.zero, CostAmount.zero)
         var average = Throughput.zero
         var isExceeded = false
         for use in uses {
@@ -83,7 +84,7 @@ extension TableBill.BreakEven {
             else { return nil }
             let tableClass = use.resource.tableClass
             let allowed = capacity * use.resource.presence
-            let (reads, writes) = month.onDemand(allowed, use.resource, tableClass)
+            let (reads, writes) = month.onDemandCost(allowed, use.resource, tableClass)
             full = full + reads + writes
             fixed = fixed + month.line(use, plan, tableClass).throughput
             used = used + month.line(use, .onDemand, tableClass).throughput
@@ -92,7 +93,7 @@ extension TableBill.BreakEven {
                 isExceeded = true
             }
         }
-        guard (fixed + used + full).isWhole, full.dollars > 0 else { return nil }
+        guard (fixed + used + full).isComplete, full.dollars > 0 else { return nil }
         self.init(
             plan: plan,
             utilisation: used.dollars / full.dollars,

@@ -1,5 +1,5 @@
 /// A table or one of its global indexes in one region, and how it is billed.
-public struct Resource: Equatable, Sendable {
+public struct BilledResource: Equatable, Sendable {
     public struct Name: Hashable, Comparable, Sendable {
         public var table: String
         public var region: String
@@ -11,7 +11,7 @@ public struct Resource: Equatable, Sendable {
             self.index = index
         }
 
-        public static func < (lhs: Name, rhs: Name) -> Bool {
+        public static func < (_ lhs: Name, _ rhs: Name) -> Bool {
             (lhs.table, lhs.region, lhs.index ?? "") < (rhs.table, rhs.region, rhs.index ?? "")
         }
     }
@@ -27,22 +27,23 @@ public struct Resource: Equatable, Sendable {
     }
 
     public var name: Name
-    /// Nil on demand.
+    /// The provisioned capacity, or nil in on-demand mode.
     public var provisioned: Throughput?
     public var tableClass = StorageClass.standard
-    /// Its table has replicas in other regions.
+    /// Whether the table has replicas in other regions.
     public var isGlobal = false
-    /// It had traffic, and is there no more.
+    /// Whether the resource had traffic but has since been deleted.
     public var isDeleted = false
-    /// The share of the observed time for which its capacity is paid; all, unless it is deleted.
+    /// The fraction of the period for which capacity is billed, which is 1 unless the resource was
+    /// deleted.
     public var presence = 1.0
-    /// Nil when it is not known.
+    /// The stored size, or nil if it is unknown.
     public var size: Size?
 
     public init(_ name: Name) { self.name = name }
 }
 
-/// Read and write units, a second or in all.
+/// Read and write units, as either a rate per second or a total.
 public struct Throughput: Equatable, Sendable {
     public var reads: Double
     public var writes: Double
@@ -54,22 +55,22 @@ public struct Throughput: Equatable, Sendable {
         self.writes = writes
     }
 
-    public static func + (lhs: Self, rhs: Self) -> Self {
+    public static func + (_ lhs: Self, _ rhs: Self) -> Self {
         Throughput(reads: lhs.reads + rhs.reads, writes: lhs.writes + rhs.writes)
     }
 
-    public static func * (lhs: Self, factor: Double) -> Self {
+    public static func * (_ lhs: Self, _ factor: Double) -> Self {
         Throughput(reads: lhs.reads * factor, writes: lhs.writes * factor)
     }
 }
 
-/// What a resource was used for within some time.
+/// A resource's usage over a period.
 public struct Traffic: Equatable, Sendable {
-    /// Writes of other regions among them.
+    /// The consumed units, including writes replicated from other regions.
     public var units: Throughput
     /// Calls of GetRecords by clients; those of triggers are free.
     public var streamReads: Double
-    /// Read units that it did not take, because a cache has answered.
+    /// The read units that cache hits saved.
     public var cachedReads: Double
 
     public static let none = Traffic(.zero)
@@ -80,7 +81,7 @@ public struct Traffic: Equatable, Sendable {
         self.cachedReads = cachedReads
     }
 
-    static func + (lhs: Self, rhs: Self) -> Self {
+    static func + (_ lhs: Self, _ rhs: Self) -> Self {
         Traffic(
             lhs.units + rhs.units,
             streamReads: lhs.streamReads + rhs.streamReads,
@@ -88,7 +89,7 @@ public struct Traffic: Equatable, Sendable {
         )
     }
 
-    static func * (lhs: Self, factor: Double) -> Self {
+    static func * (_ lhs: Self, _ factor: Double) -> Self {
         Traffic(
             lhs.units * factor,
             streamReads: lhs.streamReads * factor,

@@ -5,20 +5,20 @@
 public struct TrafficLog: Sendable {
     private struct Sample {
         var slot: Int
-        /// The part of the slot in which it came.
+        /// The part of the slot in which the traffic occurred.
         var from: Double
         var to: Double
         var traffic: Traffic
     }
 
-    private var samples: [Resource.Name: [Sample]] = [:]
+    private var samples: [BilledResource.Name: [Sample]] = [:]
     private var count = 0
     private var width = 1.0
     private let samplesMax: Int
-    /// There was traffic of more resources than are kept.
+    /// Whether traffic was dropped because there were too many resources.
     public private(set) var isFull = false
 
-    /// Over so long a peak is averaged, as auto scaling sees it; bursts below are free.
+    /// The window over which a peak is averaged, as in auto scaling; shorter bursts are free.
     private static let peakSeconds = 60.0
     /// Slots of this length still resolve a peak well.
     private static let shortSlotSeconds = 8.0
@@ -33,13 +33,13 @@ public struct TrafficLog: Sendable {
         return min(self.samplesMax, 3_000 + 100 * self.samples.count)
     }
 
-    public var names: [Resource.Name] { self.samples.keys.sorted() }
+    public var names: [BilledResource.Name] { self.samples.keys.sorted() }
 
-    /// Spreads what was counted evenly over its time, which is not before that of earlier calls.
+    /// Spreads traffic evenly over an interval, which must not precede those of earlier calls.
     ///
-    /// - Returns: whether it is kept.
+    /// - Returns: Whether the traffic was recorded.
     @discardableResult
-    public mutating func add(_ traffic: Traffic, of name: Resource.Name, from: Double, to: Double)
+    public mutating func add(_ traffic: Traffic, of name: BilledResource.Name, from: Double, to: Double)
         -> Bool
     {
         guard traffic != .none, from < to else { return false }
@@ -59,7 +59,7 @@ public struct TrafficLog: Sendable {
         return true
     }
 
-    private mutating func append(_ sample: Sample, to name: Resource.Name) {
+    private mutating func append(_ sample: Sample, to name: BilledResource.Name) {
         var sample = sample
         if let last = self.samples[name]?.last, last.slot == sample.slot {
             sample.from = last.from
@@ -83,9 +83,10 @@ public struct TrafficLog: Sendable {
         }
     }
 
-    // MARK: Looking back
+    // MARK: Queries
 
-    /// From the first traffic after a time until the last; nil when there was none.
+    /// Returns the interval from the first traffic after `since` to the last, or nil if there was
+    /// none.
     public func busyTime(since: Double) -> Range<Double>? {
         let first = self.samples.values.compactMap { $0.first { $0.to > since }?.from }.min()
         let last = self.samples.values.compactMap { $0.last?.to }.max()
@@ -93,10 +94,10 @@ public struct TrafficLog: Sendable {
         return max(since, first)..<last
     }
 
-    /// What these resources were used for within a time.
+    /// Returns the usage of resources within a period.
     ///
-    /// Peaks are averages of a minute, or of a tenth of a time that is shorter than ten.
-    public func observation(of resources: [Resource], within time: Range<Double>) -> Observation {
+    /// Peaks are averaged over a minute or a tenth of the period, whichever is shorter.
+    public func observation(of resources: [BilledResource], within time: Range<Double>) -> UsageObservation {
         let seconds = time.upperBound - time.lowerBound
         let slots = max(1, Int(min(Self.peakSeconds, seconds / 10) / self.width))
         let peakSeconds = min(seconds, Double(slots) * self.width)
@@ -109,18 +110,19 @@ public struct TrafficLog: Sendable {
                 return part
             }
             let total = parts.reduce(Traffic.none) { $0 + $1.traffic }
-            guard seconds > 0 else { return Observation.Use(resource, total, peak: .zero) }
-            var peak = Self.busiest(parts, slots: slots) * (1 / peakSeconds)
-            // Slots at the ends are not whole.
+            guard seconds > 0 else { return UsageObservation.ResourceUsage(resource, total, peak: .zero) }
+            var peak = Self.peakWindowTotal(parts, slots: slots) * (1 / peakSeconds)
+            // The first and last slots are partial, so keep the peak from falling below the
+            // average.
             peak.reads = max(peak.reads, total.units.reads / seconds)
             peak.writes = max(peak.writes, total.units.writes / seconds)
-            return Observation.Use(resource, total, peak: peak)
+            return UsageObservation.ResourceUsage(resource, total, peak: peak)
         }
-        return Observation(seconds: seconds, peakSeconds: peakSeconds, uses)
+        return UsageObservation(seconds: seconds, peakSeconds: peakSeconds, uses)
     }
 
-    /// The most that was used within so many slots in a row.
-    private static func busiest(_ samples: [Sample], slots: Int) -> Throughput {
+    /// Returns the highest usage in any window of `slots` consecutive slots.
+    private static func peakWindowTotal(_ samples: [Sample], slots: Int) -> Throughput {
         var (most, sum, first) = (Throughput.zero, Throughput.zero, 0)
         for sample in samples {
             sum = sum + sample.traffic.units

@@ -1,16 +1,16 @@
 import CCrypto
 
 extension ArraySlice<UInt8> {
-    /// For a message: what a client has sent may be long.
+    /// The bytes as a string for an error message, truncated because client input may be long.
     var text: String { String(decoding: self.prefix(200), as: UTF8.self) }
 
     func isEqual(to other: ArraySlice<UInt8>) -> Bool {
-        other.withUnsafeBytes { other in self.withUnsafeBytes { $0.has(other, at: 0..<$0.count) } }
+        other.withUnsafeBytes { other in self.withUnsafeBytes { $0.matches(other, at: 0..<$0.count) } }
     }
 }
 
 extension UnsafeRawBufferPointer {
-    /// The place of the first such byte within a range, or the range's end.
+    /// Returns the index of the first occurrence of a byte in a range, or the range's end.
     func find(_ scalar: Unicode.Scalar, in range: Range<Int>) -> Int {
         guard let base = self.baseAddress, !range.isEmpty,
             let found = memchr(base + range.lowerBound, Int32(scalar.value), range.count)
@@ -18,23 +18,23 @@ extension UnsafeRawBufferPointer {
         return UnsafeRawPointer(found) - base
     }
 
-    func has(_ other: UnsafeRawBufferPointer, at range: Range<Int>) -> Bool {
+    func matches(_ other: UnsafeRawBufferPointer, at range: Range<Int>) -> Bool {
         guard range.count == other.count else { return false }
         guard let base = self.baseAddress, let start = other.baseAddress else { return true }
         return memcmp(base + range.lowerBound, start, range.count) == 0
     }
 
-    func has(_ literal: StaticString, at range: Range<Int>) -> Bool {
-        self.has(UnsafeRawBufferPointer(literal), at: range)
+    func matches(_ literal: StaticString, at range: Range<Int>) -> Bool {
+        self.matches(UnsafeRawBufferPointer(literal), at: range)
     }
 
-    func has(_ text: String, at range: Range<Int>) -> Bool {
+    func matches(_ text: String, at range: Range<Int>) -> Bool {
         var text = text
-        return text.withUTF8 { self.has(UnsafeRawBufferPointer($0), at: range) }
+        return text.withUTF8 { self.matches(UnsafeRawBufferPointer($0), at: range) }
     }
 
-    /// The same for the name of a header, in any case; `name` is in lower case.
-    func hasName(_ name: UnsafeRawBufferPointer, at range: Range<Int>) -> Bool {
+    /// Compares a header name case-insensitively with `name`, which must be lowercase.
+    func matchesHeaderName(_ name: UnsafeRawBufferPointer, at range: Range<Int>) -> Bool {
         guard range.count == name.count else { return false }
         for index in 0..<name.count {
             let byte = self[range.lowerBound + index]
@@ -50,29 +50,29 @@ extension UnsafeRawBufferPointer {
         return start..<end
     }
 
-    func part(_ range: Range<Int>) -> Self { Self(rebasing: self[range]) }
+    func slice(_ range: Range<Int>) -> Self { Self(rebasing: self[range]) }
 
     init(_ literal: StaticString) {
         self.init(start: literal.utf8Start, count: literal.utf8CodeUnitCount)
     }
 }
 
-/// Room in which a text is put together before it is hashed; it is kept from request to request.
-struct Scratch: ~Copyable {
-    private var room = UnsafeMutableRawBufferPointer.allocate(byteCount: 1_024, alignment: 1)
+/// A buffer for building the string to hash, which is reused across requests.
+struct SigningBuffer: ~Copyable {
+    private var storage = UnsafeMutableRawBufferPointer.allocate(byteCount: 1_024, alignment: 1)
     private var count = 0
 
-    deinit { self.room.deallocate() }
+    deinit { self.storage.deallocate() }
 
-    /// Holds until the next change.
-    var bytes: UnsafeRawBufferPointer { UnsafeRawBufferPointer(rebasing: self.room[..<self.count]) }
+    /// The contents, which are valid until the next mutation.
+    var bytes: UnsafeRawBufferPointer { UnsafeRawBufferPointer(rebasing: self.storage[..<self.count]) }
 
     mutating func clear() { self.count = 0 }
 
     mutating func add(_ bytes: UnsafeRawBufferPointer) {
         guard let source = bytes.baseAddress else { return }
-        if self.count + bytes.count > self.room.count { self.grow(by: bytes.count) }
-        self.room.baseAddress?.advanced(by: self.count).copyMemory(
+        if self.count + bytes.count > self.storage.count { self.grow(by: bytes.count) }
+        self.storage.baseAddress?.advanced(by: self.count).copyMemory(
             from: source,
             byteCount: bytes.count
         )
@@ -83,7 +83,7 @@ struct Scratch: ~Copyable {
 
     mutating func add(text: String) { Array(text.utf8).withUnsafeBytes { self.add($0) } }
 
-    mutating func add(_ hash: Hash) { hash.withDigits { self.add($0) } }
+    mutating func add(_ hash: Hash) { hash.withHexDigits { self.add($0) } }
 
     private mutating func grow(by more: Int) {
         let larger = UnsafeMutableRawBufferPointer.allocate(
@@ -91,7 +91,7 @@ struct Scratch: ~Copyable {
             alignment: 1
         )
         larger.copyMemory(from: self.bytes)
-        self.room.deallocate()
-        self.room = larger
+        self.storage.deallocate()
+        self.storage = larger
     }
 }

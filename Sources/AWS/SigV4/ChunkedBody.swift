@@ -8,14 +8,16 @@ public import HTTP
 public struct ChunkedBody {
     /// Ranges of the request's bytes; the last chunk has no data.
     private(set) var chunks: [(data: Range<Int>, signature: Range<Int>)] = []
-    /// What is left of `Content-Encoding` when the chunks are joined.
+    /// The `Content-Encoding` values other than `aws-chunked`.
     private let codings: [UInt8]
 
-    /// Each costs an HMAC; the longest body has half as many of the shortest that S3 takes.
+    /// The limit on chunks, each of which costs an HMAC.
+    ///
+    /// The largest body needs half as many at S3's minimum chunk size.
     private static let chunksMax = 4_096
-    private static let mark = Array(";chunk-signature=".utf8)
+    private static let signaturePrefix = Array(";chunk-signature=".utf8)
 
-    /// Nil for a request in another coding, and for chunks that cannot be read.
+    /// Fails if the request is not `aws-chunked` or its chunks are malformed.
     public init?(_ request: HTTPRequest, _ bytes: [UInt8]) {
         guard !request.contentEncoding.isEmpty else { return nil }
         let named = bytes[request.contentEncoding].split { $0 == UInt8(ascii: ",") || $0 == 0x20 }
@@ -24,7 +26,7 @@ public struct ChunkedBody {
         self.codings = Array(others.joined(separator: ",".utf8))
         var rest = bytes[request.body]
         while self.chunks.last?.data.isEmpty != true {
-            guard self.chunks.count < Self.chunksMax, let chunk = Self.take(&rest) else {
+            guard self.chunks.count < Self.chunksMax, let chunk = Self.consume(&rest) else {
                 return nil
             }
             self.chunks.append(chunk)
@@ -32,7 +34,7 @@ public struct ChunkedBody {
         guard rest.isEmpty else { return nil }
     }
 
-    private static func take(
+    private static func consume(
         _ rest: inout ArraySlice<UInt8>
     ) -> (data: Range<Int>, signature: Range<Int>)? {
         func take(_ count: Int, before end: [UInt8]) -> Range<Int>? {
@@ -41,23 +43,23 @@ public struct ChunkedBody {
             return rest.startIndex..<rest.startIndex + count
         }
         let digits = rest.prefix(8).prefix { Unicode.Scalar($0).properties.isASCIIHexDigit }
-        guard let size = Int(digits.text, radix: 16), take(digits.count, before: self.mark) != nil,
+        guard let size = Int(digits.text, radix: 16), take(digits.count, before: self.signaturePrefix) != nil,
             let signature = take(64, before: [0x0D, 0x0A]),
             let data = take(size, before: [0x0D, 0x0A])
         else { return nil }
         return (data, signature)
     }
 
-    /// The request as it would have been sent in one piece; no signature holds for that.
-    public func joined(_ request: HTTPRequest, _ bytes: [UInt8]) -> [UInt8] {
+    /// Returns the request with its chunks joined, for which the signature is no longer valid.
+    public func dechunkedRequest(_ request: HTTPRequest, _ bytes: [UInt8]) -> [UInt8] {
         var headers = HeaderLines()
         headers.read(request, bytes)
         let framing: [StaticString] = ["content-length", "transfer-encoding", "content-encoding"]
         var out = Array(bytes[request.head.lowerBound..<request.headers.lowerBound])
         bytes.withUnsafeBytes { bytes in
             for line in headers.lines
-            where !framing.contains(where: { bytes.hasName(.init($0), at: line.name) }) {
-                out += bytes.part(line.name.lowerBound..<line.value.upperBound)
+            where !framing.contains(where: { bytes.matchesHeaderName(.init($0), at: line.name) }) {
+                out += bytes.slice(line.name.lowerBound..<line.value.upperBound)
                 out += "\r\n".utf8
             }
         }

@@ -1,12 +1,13 @@
 public import HTTP
 
-/// Where the headers of a request lie, found once for all who look for one.
+/// The byte ranges of a request's headers, indexed once for all lookups.
 public struct HeaderLines {
     private(set) var lines: [(name: Range<Int>, value: Range<Int>)] = []
 
     public init() {}
 
-    /// Forgets the request before; the parser has seen to it that each line has a name.
+    /// Replaces the index with that of a new request; the parser guarantees that each line has a
+    /// name.
     public mutating func read(_ request: HTTPRequest, _ bytes: [UInt8]) {
         self.lines.removeAll(keepingCapacity: true)
         bytes.withUnsafeBytes { bytes in
@@ -20,7 +21,7 @@ public struct HeaderLines {
         }
     }
 
-    /// Of the last header with this name, which is in lower case.
+    /// Returns the value of the last header called `name`, which must be lowercase.
     public func value(_ name: String, in bytes: [UInt8]) -> Range<Int>? {
         var name = name
         return name.withUTF8 { name in
@@ -29,6 +30,6 @@ public struct HeaderLines {
     }
 
     func value(_ name: UnsafeRawBufferPointer, in bytes: UnsafeRawBufferPointer) -> Range<Int>? {
-        self.lines.last { bytes.hasName(name, at: $0.name) }?.value
+        self.lines.last { bytes.matchesHeaderName(name, at: $0.name) }?.value
     }
 }

@@ -3,7 +3,7 @@ import CCrypto
 /// The 32 bytes of a SHA-256.
 typealias Hash = SIMD32<UInt8>
 
-/// OpenSSL's SHA-256 as a value: a copy goes on from where the original stands.
+/// OpenSSL's SHA-256 with value semantics, so a copy continues from the original's state.
 struct SHA256 {
     private var state = SHA256_CTX()
 
@@ -25,7 +25,7 @@ struct SHA256 {
         return hash
     }
 
-    static func of(_ bytes: ArraySlice<UInt8>) -> Hash {
+    static func hash(_ bytes: ArraySlice<UInt8>) -> Hash {
         var hasher = SHA256()
         hasher.add(bytes)
         return hasher.finish()
@@ -40,13 +40,13 @@ struct HMACKey {
     private static let blockBytes = 64
 
     init(_ key: [UInt8]) {
-        var block = key.count > Self.blockBytes ? SHA256.of(key[...]).bytes : key
+        var block = key.count > Self.blockBytes ? SHA256.hash(key[...]).bytes : key
         block += repeatElement(0, count: Self.blockBytes - block.count)
         self.inner.add(block.map { $0 ^ 0x36 }[...])
         self.outer.add(block.map { $0 ^ 0x5C }[...])
     }
 
-    func code(of message: UnsafeRawBufferPointer) -> Hash {
+    func authenticationCode(of message: UnsafeRawBufferPointer) -> Hash {
         var (inner, outer) = (self.inner, self.outer)
         inner.add(message)
         outer.add(inner.finish())
@@ -58,7 +58,7 @@ extension Hash {
     var bytes: [UInt8] { Swift.withUnsafeBytes(of: self) { [UInt8]($0) } }
 
     /// Hands its 64 lower-case hexadecimal digits to `body`.
-    func withDigits<Result>(_ body: (UnsafeRawBufferPointer) -> Result) -> Result {
+    func withHexDigits<Result>(_ body: (UnsafeRawBufferPointer) -> Result) -> Result {
         var digits = SIMD64<UInt8>()
         Swift.withUnsafeMutableBytes(of: &digits) { digits in
             Swift.withUnsafeBytes(of: self) { bytes in
@@ -73,8 +73,8 @@ extension Hash {
     }
 }
 
-/// Whether two secrets are the same, in a time that does not tell where they differ.
-func areSame(_ one: UnsafeRawBufferPointer, _ other: ArraySlice<UInt8>) -> Bool {
+/// Compares two secrets in constant time.
+func constantTimeEquals(_ one: UnsafeRawBufferPointer, _ other: ArraySlice<UInt8>) -> Bool {
     one.count == other.count
         && other.withUnsafeBytes { CRYPTO_memcmp(one.baseAddress, $0.baseAddress, one.count) == 0 }
 }

@@ -2,14 +2,14 @@ import Primitives
 
 /// The date of a signature, in ISO 8601's basic format: `20150830T123600Z`.
 enum SigningDate {
-    /// Since 1970; nil for what is no such date.
+    /// Parses a date into seconds since 1970, or returns nil if it is invalid.
     static func seconds(_ text: UnsafeRawBufferPointer) -> Int? {
         guard text.count == 16, text[8] == UInt8(ascii: "T"), text[15] == UInt8(ascii: "Z") else {
             return nil
         }
-        func number(_ place: Range<Int>, in allowed: ClosedRange<Int>) -> Int? {
+        func number(_ range: Range<Int>, in allowed: ClosedRange<Int>) -> Int? {
             var value = 0
-            for index in place {
+            for index in range {
                 guard text[index] &- 48 < 10 else { return nil }
                 value = value * 10 + Int(text[index] - 48)
             }
@@ -19,11 +19,11 @@ enum SigningDate {
             let day = number(6..<8, in: 1...31), let hour = number(9..<11, in: 0...23),
             let minute = number(11..<13, in: 0...59), let second = number(13..<15, in: 0...59)
         else { return nil }
-        return Timestamp.days(year, month, day) * 86_400 + hour * 3_600 + minute * 60 + second
+        return TimestampFormat.days(year: year, month: month, day: day) * 86_400 + hour * 3_600 + minute * 60 + second
     }
 
     static func text(seconds: Int) -> String {
-        let label = Timestamp.label(WallTime(seconds: UInt64(max(0, seconds))))
+        let label = TimestampFormat.label(WallTime(seconds: UInt64(max(0, seconds))))
         return label.dropLast(4).filter { $0 != "-" && $0 != ":" } + "Z"
     }
 }

@@ -61,28 +61,28 @@ public struct ChannelReader {
         self.frameBytesMax = ChannelFrame.headerBytes + Int(UInt16.max) + payloadBytesMax
     }
 
-    /// Passes each complete frame to `take`.
+    /// Passes each complete frame to `handle`.
     ///
-    /// - Returns: false if a frame is malformed or `take` rejects it; the connection must close.
-    public mutating func read(_ bytes: UnsafeRawBufferPointer, _ take: (ChannelFrame) -> Bool)
+    /// - Returns: false if a frame is malformed or `handle` rejects it; the connection must close.
+    public mutating func read(_ bytes: UnsafeRawBufferPointer, _ handle: (ChannelFrame) -> Bool)
         -> Bool
     {
         if self.partial.isEmpty {
-            guard let end = self.split(bytes, take) else { return false }
+            guard let end = self.split(bytes, handle) else { return false }
             if end < bytes.count {
                 self.partial.append(contentsOf: UnsafeRawBufferPointer(rebasing: bytes[end...]))
             }
             return true
         }
         self.partial.append(contentsOf: bytes)
-        guard let end = self.partial.withUnsafeBytes({ self.split($0, take) }) else { return false }
+        guard let end = self.partial.withUnsafeBytes({ self.split($0, handle) }) else { return false }
         if end > 0 { self.partial.removeFirst(end) }
         if self.partial.isEmpty, self.partial.capacity > Self.keptCapacity { self.partial = [] }
         return true
     }
 
     /// Returns the offset after the last complete frame, or nil on an error.
-    private func split(_ bytes: UnsafeRawBufferPointer, _ take: (ChannelFrame) -> Bool) -> Int? {
+    private func split(_ bytes: UnsafeRawBufferPointer, _ handle: (ChannelFrame) -> Bool) -> Int? {
         var start = 0
         while bytes.count - start >= ChannelFrame.headerBytes {
             func field(_ offset: Int) -> Int {
@@ -101,7 +101,7 @@ public struct ChannelReader {
                 prefix: UnsafeRawBufferPointer(rebasing: bytes[prefix..<payload]),
                 payload: UnsafeRawBufferPointer(rebasing: bytes[payload..<end])
             )
-            guard take(frame) else { return nil }
+            guard handle(frame) else { return nil }
             start = end
         }
         return start

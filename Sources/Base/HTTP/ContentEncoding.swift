@@ -4,8 +4,8 @@ public enum ContentEncoding: Equatable, Sendable {
     /// zlib's format, which HTTP calls deflate.
     case deflate
 
-    /// A response shorter than this is sent as it is, as the service does (ScyllaDB's
-    /// test_compressed_response.py, run against it).
+    /// The size below which DynamoDB sends responses uncompressed, per ScyllaDB's
+    /// test_compressed_response.py.
     public static let bytesMin = 4_096
 
     public var name: String {
@@ -15,11 +15,10 @@ public enum ContentEncoding: Equatable, Sendable {
         }
     }
 
-    /// The encoding that an `Accept-Encoding` prefers; nil for none.
+    /// Returns the encoding that an `Accept-Encoding` header prefers, if any.
     ///
-    /// The greatest weight wins; of equal weights a coding that is named goes before one that `*`
-    /// stands for, and the first named before the others. What `identity` weighs counts for
-    /// nothing, as with the service.
+    /// The highest weight wins. On a tie, the first named coding wins, and named codings beat `*`.
+    /// As in DynamoDB, the weight of `identity` is ignored.
     public static func preferred(_ bytes: [UInt8], _ value: Range<Int>) -> ContentEncoding? {
         var named: [(encoding: ContentEncoding, weight: Double)] = []
         var anyWeight: Double?
@@ -48,8 +47,7 @@ public enum ContentEncoding: Equatable, Sendable {
         return best?.encoding
     }
 
-    /// What stands behind the first `q=` among a coding's parameters, at most 1; also 1 when it is
-    /// no number, as with the service.
+    /// Returns the first `q=` value, capped at 1; as in DynamoDB, an invalid value counts as 1.
     private static func weight(_ parameters: ArraySlice<UInt8>) -> Double {
         for start in parameters.indices.dropLast()
         where parameters[start] | 0x20 == UInt8(ascii: "q")

@@ -1,8 +1,7 @@
-/// Why a peer's bytes are refused; the connection closes after it, because where the next message
-/// starts can no longer be trusted.
+/// A protocol error, after which the connection closes because message boundaries are unreliable.
 ///
-/// Whatever two parsers could read differently is refused (RFC 9112 §2.2, §5, §6, §11.2), so
-/// that nothing can be smuggled between the gateway and a node.
+/// Anything that two parsers could read differently is rejected (RFC 9112 §2.2, §5, §6, §11.2), to
+/// prevent request smuggling between the gateway and a node.
 public enum HTTPError: Error, Equatable, Sendable {
     /// A line that does not end in CR LF, or a CR elsewhere.
     case badLineEnding
@@ -26,7 +25,7 @@ public enum HTTPError: Error, Equatable, Sendable {
     case headTooLarge
     case bodyTooLarge
 
-    /// The status that a server answers with before it closes.
+    /// The status that a server responds with before it closes the connection.
     public var status: Int {
         switch self {
         case .headTooLarge: 431

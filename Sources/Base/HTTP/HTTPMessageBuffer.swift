@@ -1,7 +1,7 @@
 import CText
 import Primitives
 
-/// How the end of a message's body is told (RFC 9112 §6.3).
+/// The way in which a message body is delimited (RFC 9112 §6.3).
 enum BodyFraming: Equatable, Sendable {
     case length(Int)
     case chunked
@@ -9,15 +9,15 @@ enum BodyFraming: Equatable, Sendable {
     case untilClose
 }
 
-/// What the headers of a message say of its body and of its connection, in either direction.
+/// The framing and connection headers of a request or response.
 struct MessageFraming: Sendable {
     private var headers = 0
     private(set) var contentLength: Int?
     private(set) var isChunked = false
     private var closes = false
-    private var asksKeepAlive = false
+    private var requestsKeepAlive = false
 
-    /// Splits a header line into name and value, and takes in what is said here.
+    /// Splits a header line into name and value, and records it if it affects framing.
     mutating func readHeader(
         _ bytes: [UInt8],
         _ line: Range<Int>,
@@ -31,7 +31,7 @@ struct MessageFraming: Sendable {
         case 10 where HTTPSyntax.matches(bytes, name, "connection"):
             HTTPSyntax.forEachElement(bytes, value) { element in
                 if HTTPSyntax.matches(bytes, element, "close") { self.closes = true }
-                if HTTPSyntax.matches(bytes, element, "keep-alive") { self.asksKeepAlive = true }
+                if HTTPSyntax.matches(bytes, element, "keep-alive") { self.requestsKeepAlive = true }
             }
         case 14 where HTTPSyntax.matches(bytes, name, "content-length"):
             guard self.contentLength == nil, let length = HTTPSyntax.decimal(bytes, value) else {
@@ -48,13 +48,13 @@ struct MessageFraming: Sendable {
         return (name, value)
     }
 
-    /// Checks the head as a whole; tells whether the connection may carry another message.
+    /// Validates the framing headers and returns whether the connection may be reused.
     func keepsAlive(isHTTP10: Bool) throws(HTTPError) -> Bool {
         if self.isChunked {
             guard self.contentLength == nil else { throw .ambiguousLength }
             guard !isHTTP10 else { throw .badTransferEncoding }
         }
-        return !self.closes && (!isHTTP10 || self.asksKeepAlive)
+        return !self.closes && (!isHTTP10 || self.requestsKeepAlive)
     }
 }
 
@@ -119,10 +119,10 @@ struct HTTPMessageBuffer: Sendable {
         self.trailers = 0
     }
 
-    /// Gives back the room of taken messages.
+    /// Frees the space of consumed messages.
     ///
-    /// What follows them is moved only when it is the smaller part, so that each byte moves a
-    /// bounded number of times.
+    /// The remaining bytes move only if they are the smaller part, so each byte moves a bounded
+    /// number of times.
     private mutating func reclaim() {
         if self.cursor == self.bytes.count {
             self.bytes.removeAll(keepingCapacity: self.bytes.capacity <= Self.keptCapacity)
@@ -137,7 +137,7 @@ struct HTTPMessageBuffer: Sendable {
     /// The next line without its CR LF, or nil until it is complete.
     ///
     /// `budget` bounds the bytes from `cursor` to the line's end.
-    mutating func line(budget: Int, or excess: HTTPError) throws(HTTPError) -> Range<Int>? {
+    mutating func readLine(budget: Int, or excess: HTTPError) throws(HTTPError) -> Range<Int>? {
         let index = self.bytes.withUnsafeBytes {
             Self.endOfLine($0, from: max(self.scanned, self.cursor))
         }
@@ -155,9 +155,9 @@ struct HTTPMessageBuffer: Sendable {
     }
 
     /// The next line of a message's head.
-    mutating func headLine() throws(HTTPError) -> Range<Int>? {
+    mutating func readHeadLine() throws(HTTPError) -> Range<Int>? {
         let used = self.cursor - self.start
-        return try self.line(budget: self.limits.headBytesMax - used, or: .headTooLarge)
+        return try self.readLine(budget: self.limits.headBytesMax - used, or: .headTooLarge)
     }
 
     /// The first line feed from `start` on, or the end.
@@ -196,21 +196,21 @@ struct HTTPMessageBuffer: Sendable {
             switch self.chunkState {
             case .size:
                 guard
-                    let line = try self.line(budget: self.limits.chunkLineBytesMax, or: .badChunk)
+                    let line = try self.readLine(budget: self.limits.chunkLineBytesMax, or: .badChunk)
                 else { return false }
                 let size = try self.chunkSize(line)
                 self.chunkState = size == 0 ? .trailers : .data(left: size)
             case .data(let left):
                 guard self.cursor < self.bytes.count else { return false }
                 let count = min(left, self.bytes.count - self.cursor)
-                self.takeChunkData(count)
+                self.appendChunkData(count)
                 guard count == left else {
                     self.chunkState = .data(left: left - count)
                     return false
                 }
                 self.chunkState = .dataEnd
             case .dataEnd:
-                guard let line = try self.line(budget: 3, or: .badChunk) else { return false }
+                guard let line = try self.readLine(budget: 3, or: .badChunk) else { return false }
                 guard line.isEmpty else { throw .badChunk }
                 self.chunkState = .size
             case .trailers: return try self.readTrailers()
@@ -239,7 +239,7 @@ struct HTTPMessageBuffer: Sendable {
     }
 
     /// Moves `count` bytes at the cursor to the end of the body that was taken so far.
-    private mutating func takeChunkData(_ count: Int) {
+    private mutating func appendChunkData(_ count: Int) {
         let target = self.body.upperBound
         let source = self.cursor
         if target != source {
@@ -264,7 +264,7 @@ struct HTTPMessageBuffer: Sendable {
         while true {
             let before = self.cursor
             let budget = self.limits.headBytesMax - self.trailerBytes
-            guard let line = try self.line(budget: budget, or: .headTooLarge) else { return false }
+            guard let line = try self.readLine(budget: budget, or: .headTooLarge) else { return false }
             if line.isEmpty { return true }
             self.trailerBytes += self.cursor - before
             self.trailers += 1

@@ -7,15 +7,15 @@ extension RequestParser {
     /// HTTP/1.0 knows requests without a Host; HTTP/1.1, in which it goes on, does not.
     public func appendRelayed(
         _ request: HTTPRequest,
-        tellsVersions: Bool = false,
+        requestsVersions: Bool = false,
         to out: inout [UInt8]
     ) {
         let bytes = self.bytes
         out.append(contentsOf: bytes[request.head.lowerBound..<request.target.upperBound])
         out.append(contentsOf: " HTTP/1.1\r\n".utf8)
         if !request.hasHost { out.append(contentsOf: "Host: localhost\r\n".utf8) }
-        HTTPHop.appendHeaders(bytes, request.headers, to: &out)
-        if tellsVersions { out.append(contentsOf: "x-atoll-history: 1\r\n".utf8) }
+        HopByHopHeaders.appendEndToEnd(bytes, request.headers, to: &out)
+        if requestsVersions { out.append(contentsOf: "x-atoll-history: 1\r\n".utf8) }
         out.append(contentsOf: "Content-Length: ".utf8)
         DecimalText.append(request.body.count, to: &out)
         out.append(contentsOf: "\r\n\r\n".utf8)
@@ -32,7 +32,7 @@ extension ResponseParser {
         let rest = response.statusLine.lowerBound + 8..<response.statusLine.upperBound
         out.append(contentsOf: bytes[rest])
         out.append(contentsOf: "\r\n".utf8)
-        HTTPHop.appendHeaders(bytes, response.headers, to: &out)
+        HopByHopHeaders.appendEndToEnd(bytes, response.headers, to: &out)
         out.append(
             contentsOf: keepsAlive ? "Connection: keep-alive".utf8 : "Connection: close".utf8
         )
@@ -44,11 +44,11 @@ extension ResponseParser {
 }
 
 /// Headers that belong to one connection and are not passed on (RFC 9110 §7.6.1).
-enum HTTPHop {
+enum HopByHopHeaders {
     /// Appends the header lines of `headers` that a relay passes on.
     ///
     /// Content-Length is left out as well: the relay writes its own.
-    static func appendHeaders(_ bytes: [UInt8], _ headers: Range<Int>, to out: inout [UInt8]) {
+    static func appendEndToEnd(_ bytes: [UInt8], _ headers: Range<Int>, to out: inout [UInt8]) {
         var start = headers.lowerBound
         var runStart = start
         while start < headers.upperBound {
@@ -77,7 +77,7 @@ enum HTTPHop {
             HTTPSyntax.matches(bytes, name, "connection")
                 || HTTPSyntax.matches(bytes, name, "keep-alive")
         case 14: HTTPSyntax.matches(bytes, name, "content-length")
-        // Or whoever reaches a gateway could speak to nodes as their supervisor.
+        // Forwarding this would let any client of a gateway impersonate the supervisor.
         case 15: HTTPSyntax.matches(bytes, name, "x-atoll-control")
         case 16: HTTPSyntax.matches(bytes, name, "proxy-connection")
         case 17: HTTPSyntax.matches(bytes, name, "transfer-encoding")

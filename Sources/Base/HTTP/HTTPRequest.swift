@@ -1,4 +1,4 @@
-/// The methods that anything here answers to.
+/// The HTTP methods that Atoll handles.
 public enum HTTPMethod: Equatable, Sendable {
     case get, head, post, put, delete, options, other
 }
@@ -39,17 +39,17 @@ public struct HTTPRequest: Equatable, Sendable {
     public var hasHost = false
     /// `Origin`, which only browsers send.
     public var origin = 0..<0
-    /// `Sec-Fetch-Site` and `Sec-Fetch-Mode`: what page a browser asks for, and how.
+    /// `Sec-Fetch-Site` and `Sec-Fetch-Mode`, which describe the page behind a browser's request.
     public var fetchSite = 0..<0
     public var fetchMode = 0..<0
     /// `Via`, which proxies add, and which no page can have a browser send.
     public var isRelayed = false
     /// `x-atoll-control: 1`: a browser's form cannot send it.
     public var isControl = false
-    /// `x-atoll-token`: what only a page that was served here knows.
+    /// `x-atoll-token`: a secret known only to pages that this server served.
     public var token = 0..<0
-    /// `x-atoll-history: 1`: the answer shall tell of versions.
-    public var tellsVersions = false
+    /// `x-atoll-history: 1`: the response should include item versions.
+    public var requestsVersions = false
 
     public init() {}
 }

@@ -11,9 +11,9 @@ public struct HTTPRequestBuilder: Sendable {
         self.host = host
     }
 
-    /// Marks what Atoll's own commands and processes ask: from this machine it needs no signature.
+    /// The header that identifies Atoll's own tools, whose local requests need no signature.
     ///
-    /// The gateway does not take it from a page in a browser.
+    /// The gateway ignores it in requests from a browser.
     public static let toolHeader = "x-atoll-tool"
 
     /// A request of AWS's JSON protocol, without a signature.

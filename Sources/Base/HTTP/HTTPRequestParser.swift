@@ -16,7 +16,7 @@ public struct RequestParser: Sendable {
         self.buffer = HTTPMessageBuffer(limits: limits)
     }
 
-    /// What the ranges of a request index.
+    /// The buffer that a request's ranges refer to.
     public var bytes: [UInt8] { self.buffer.bytes }
 
     /// Bytes that arrived and that no request has taken yet; hosts bound it by pausing reads.
@@ -38,8 +38,7 @@ public struct RequestParser: Sendable {
         }
     }
 
-    /// True once for a request that waits for `100 Continue` before it sends its body; ask after
-    /// ``next()`` returned nil.
+    /// Returns true once if the client awaits `100 Continue`; call it after ``next()`` returns nil.
     public mutating func takeContinue() -> Bool {
         defer { self.owesContinue = false }
         return self.owesContinue
@@ -53,14 +52,14 @@ public struct RequestParser: Sendable {
                 self.head = RequestHead()
                 self.phase = .startLine
             case .startLine:
-                guard let line = try self.buffer.headLine() else { return nil }
+                guard let line = try self.buffer.readHeadLine() else { return nil }
                 // RFC 9112 §2.2: an empty line before a request is skipped.
                 if line.isEmpty { continue }
                 try self.head.readRequestLine(self.buffer.bytes, line)
                 self.head.request.headers = self.buffer.cursor..<self.buffer.cursor
                 self.phase = .headers
             case .headers:
-                guard let line = try self.buffer.headLine() else { return nil }
+                guard let line = try self.buffer.readHeadLine() else { return nil }
                 guard line.isEmpty else {
                     try self.head.readHeader(self.buffer.bytes, line, limits: self.buffer.limits)
                     continue
@@ -105,17 +104,17 @@ struct RequestHead: Sendable {
         self.request.method = Self.method(bytes, line.lowerBound..<index)
         let start = index + 1
         index = start
-        var question: Int?
+        var questionMark: Int?
         while index < line.upperBound, bytes[index] > 0x20, bytes[index] < 0x7F {
-            if bytes[index] == UInt8(ascii: "?"), question == nil { question = index }
+            if bytes[index] == UInt8(ascii: "?"), questionMark == nil { questionMark = index }
             index += 1
         }
         guard index > start, index < line.upperBound, bytes[index] == 0x20 else {
             throw .badRequestLine
         }
         self.request.target = start..<index
-        self.request.path = start..<(question ?? index)
-        self.request.query = question.map { $0 + 1..<index } ?? 0..<0
+        self.request.path = start..<(questionMark ?? index)
+        self.request.query = questionMark.map { $0 + 1..<index } ?? 0..<0
         self.request.isHTTP10 = try HTTPVersion.isHTTP10(bytes, index + 1..<line.upperBound)
         self.request.head = line.lowerBound..<line.upperBound
     }
@@ -167,7 +166,7 @@ struct RequestHead: Sendable {
         case 15 where HTTPSyntax.matches(bytes, name, "x-atoll-control"):
             self.request.isControl = HTTPSyntax.matches(bytes, value, "1")
         case 15 where HTTPSyntax.matches(bytes, name, "x-atoll-history"):
-            self.request.tellsVersions = HTTPSyntax.matches(bytes, value, "1")
+            self.request.requestsVersions = HTTPSyntax.matches(bytes, value, "1")
         case 15 where HTTPSyntax.matches(bytes, name, "accept-encoding"):
             // `identity` is all that SDKs ask for, and as good as nothing.
             let isIdentity = HTTPSyntax.matches(bytes, value, "identity")
@@ -200,7 +199,7 @@ struct RequestHead: Sendable {
         self.request.credentialRegion = slashes.1 + 1..<slashes.2
     }
 
-    /// The same of a signature that stands in the query, where slashes may be written as `%2F`.
+    /// Reads the credential of a presigned URL, in which slashes may be written as `%2F`.
     private mutating func readQueryCredential(_ bytes: [UInt8]) {
         let name = "X-Amz-Credential=".utf8
         let parameters = bytes[self.request.query].split(separator: UInt8(ascii: "&"))
@@ -219,7 +218,7 @@ struct RequestHead: Sendable {
         self.request.credentialRegion = slashes[1].upperBound..<slashes[2].lowerBound
     }
 
-    /// Checks the head as a whole; `end` is behind the empty line.
+    /// Validates the complete head; `end` is the offset after the empty line.
     mutating func finish(
         _ bytes: [UInt8],
         end: Int,
@@ -240,7 +239,7 @@ struct RequestHead: Sendable {
     }
 }
 
-/// The two versions that are spoken.
+/// Parses the two supported HTTP versions.
 enum HTTPVersion {
     static func isHTTP10(_ bytes: [UInt8], _ range: Range<Int>) throws(HTTPError) -> Bool {
         guard range.count == 8 else { throw .unsupportedVersion }

@@ -18,11 +18,11 @@ public struct HTTPResponse: Equatable, Sendable {
     public var contentType = 0..<0
     public var requestID = 0..<0
     /// `x-atoll-stamp`.
-    public var stamp = 0..<0
+    public var timestamp = 0..<0
     /// `x-atoll-write`.
     public var write = 0..<0
     /// `x-atoll-previous-stamp`.
-    public var previousStamp = 0..<0
+    public var previousTimestamp = 0..<0
     /// `x-atoll-previous-write`.
     public var previousWrite = 0..<0
     /// `x-atoll-versions`: the same four, for each action of a transaction.
@@ -34,7 +34,7 @@ public struct HTTPResponse: Equatable, Sendable {
 public struct ResponseParser: Sendable {
     private var buffer: HTTPMessageBuffer
     private var phase = MessagePhase.startLine
-    private var head = ResponseLines()
+    private var head = ResponseHeadParser()
     private var failure: HTTPError?
 
     public init(limits: HTTPLimits = HTTPLimits()) {
@@ -53,54 +53,54 @@ public struct ResponseParser: Sendable {
     }
 
     public mutating func append(_ bytes: UnsafeRawBufferPointer) {
-        self.forget()
+        self.discardResponse()
         self.buffer.append(bytes)
     }
 
     public mutating func append(_ bytes: [UInt8]) { bytes.withUnsafeBytes { self.append($0) } }
 
-    /// Drops the response that was handed out last, as more bytes do.
+    /// Frees the last returned response, as appending more bytes also does.
     ///
-    /// For connections that may now be idle for long: a response can be 16 MB.
-    public mutating func forget() {
+    /// Call this before a connection goes idle, because a response can take 16 MB.
+    public mutating func discardResponse() {
         guard self.phase == .taken else { return }
         self.buffer.beginMessage()
-        self.head = ResponseLines()
+        self.head = ResponseHeadParser()
         self.phase = .startLine
     }
 
-    /// The next complete response, or nil when more bytes are needed.
+    /// Returns the next complete response, or nil if more bytes are needed.
     ///
-    /// Interim ones (1xx) are skipped. The answer to a HEAD request has no body, so the caller must
-    /// tell it.
-    public mutating func next(answersHead: Bool = false) throws(HTTPError) -> HTTPResponse? {
+    /// Interim (1xx) responses are skipped. Set `isHeadResponse` for a HEAD request, whose response
+    /// has no body.
+    public mutating func next(isHeadResponse: Bool = false) throws(HTTPError) -> HTTPResponse? {
         if let failure = self.failure { throw failure }
         do throws(HTTPError) {
-            return try self.advance(answersHead: answersHead)
+            return try self.advance(isHeadResponse: isHeadResponse)
         } catch {
             self.failure = error
             throw error
         }
     }
 
-    /// The connection has ended: the response that named no length is whole now, any other never.
+    /// Returns the response that the connection's close completes, if it had no declared length.
     public mutating func last() -> HTTPResponse? {
         guard self.failure == nil, self.phase == .body(.untilClose) else { return nil }
         self.phase = .body(.length(self.buffer.bytes.count - self.buffer.cursor))
         return try? self.next()
     }
 
-    private mutating func advance(answersHead: Bool) throws(HTTPError) -> HTTPResponse? {
+    private mutating func advance(isHeadResponse: Bool) throws(HTTPError) -> HTTPResponse? {
         while true {
             switch self.phase {
-            case .taken: self.forget()
+            case .taken: self.discardResponse()
             case .startLine:
-                guard let line = try self.buffer.headLine() else { return nil }
+                guard let line = try self.buffer.readHeadLine() else { return nil }
                 try self.head.readStatusLine(self.buffer.bytes, line)
                 self.head.response.headers = self.buffer.cursor..<self.buffer.cursor
                 self.phase = .headers
             case .headers:
-                guard let line = try self.buffer.headLine() else { return nil }
+                guard let line = try self.buffer.readHeadLine() else { return nil }
                 guard line.isEmpty else {
                     try self.head.readHeader(self.buffer.bytes, line, limits: self.buffer.limits)
                     continue
@@ -112,7 +112,7 @@ public struct ResponseParser: Sendable {
                 }
                 let framing = try self.head.finish(
                     end: self.buffer.cursor,
-                    answersHead: answersHead,
+                    isHeadResponse: isHeadResponse,
                     limits: self.buffer.limits
                 )
                 self.phase = .body(framing)
@@ -127,7 +127,7 @@ public struct ResponseParser: Sendable {
 }
 
 /// Collects a response's head, line by line.
-private struct ResponseLines: Sendable {
+private struct ResponseHeadParser: Sendable {
     var response = HTTPResponse()
     private var framing = MessageFraming()
 
@@ -161,11 +161,11 @@ private struct ResponseLines: Sendable {
         case 12 where HTTPSyntax.matches(bytes, name, "content-type"):
             self.response.contentType = value
         case 13 where HTTPSyntax.matches(bytes, name, "x-atoll-stamp"):
-            self.response.stamp = value
+            self.response.timestamp = value
         case 13 where HTTPSyntax.matches(bytes, name, "x-atoll-write"):
             self.response.write = value
         case 22 where HTTPSyntax.matches(bytes, name, "x-atoll-previous-stamp"):
-            self.response.previousStamp = value
+            self.response.previousTimestamp = value
         case 22 where HTTPSyntax.matches(bytes, name, "x-atoll-previous-write"):
             self.response.previousWrite = value
         case 16 where HTTPSyntax.matches(bytes, name, "x-atoll-versions"):
@@ -178,12 +178,12 @@ private struct ResponseLines: Sendable {
 
     mutating func finish(
         end: Int,
-        answersHead: Bool,
+        isHeadResponse: Bool,
         limits: HTTPLimits
     ) throws(HTTPError) -> BodyFraming {
         self.response.head = self.response.head.lowerBound..<end
         self.response.keepsAlive = try self.framing.keepsAlive(isHTTP10: self.response.isHTTP10)
-        if answersHead || self.response.status == 204 || self.response.status == 304 {
+        if isHeadResponse || self.response.status == 204 || self.response.status == 304 {
             return .length(0)
         }
         if self.framing.isChunked { return .chunked }

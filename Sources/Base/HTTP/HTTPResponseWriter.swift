@@ -1,10 +1,10 @@
 public import Primitives
 
-/// What a body is, for the header that says so.
+/// The `Content-Type` of a response.
 public enum ContentType: Equatable, Sendable {
-    /// There is no body to speak of.
+    /// The response has no body.
     case none
-    /// DynamoDB's answers.
+    /// The type of DynamoDB's responses.
     case amazonJSON
     case json
     case text
@@ -28,13 +28,13 @@ public enum ContentType: Equatable, Sendable {
     }
 }
 
-/// What a response says besides its body.
+/// The status and headers of a response.
 public struct ResponseHead: Equatable, Sendable {
     public var status: Int
     public var contentType: ContentType
     /// False: `Connection: close`, and the host closes once the bytes are out.
     public var keepsAlive: Bool
-    /// The answer to a HEAD request: all but the body.
+    /// Whether to omit the body, for a HEAD request.
     public var isHead = false
 
     public init(status: Int, contentType: ContentType = .amazonJSON, keepsAlive: Bool = true) {
@@ -49,22 +49,22 @@ public struct ResponseHead: Equatable, Sendable {
 /// Every response carries a request id and the CRC-32 of its body, which SDKs compare.
 public struct ResponseWriter: Sendable {
     private var random: SplitMix64
-    /// For the header that says when a response was made; empty where nobody tells the time.
+    /// The value of the `Date` header; empty until the host sets the time.
     private var date: [UInt8] = []
     private var second: UInt64 = 0
 
     /// Request ids are drawn from `seed`, which is the host's choice.
     public init(seed: UInt64) { self.random = SplitMix64(seed: seed) }
 
-    /// Tells the time, as often as the host likes.
+    /// Updates the `Date` header, which is reformatted at most once a second.
     public mutating func setTime(_ time: WallTime) {
         let second = time.nanoseconds / 1_000_000_000
         guard second != self.second else { return }
         self.second = second
-        self.date = Array(Timestamp.http(time).utf8)
+        self.date = Array(TimestampFormat.http(time).utf8)
     }
 
-    /// Appends a whole response; `fields` are further header lines, each behind its CR LF.
+    /// Appends a complete response; `fields` holds extra header lines, each preceded by CR LF.
     public mutating func append(
         _ head: ResponseHead,
         body: [UInt8],
@@ -96,8 +96,8 @@ public struct ResponseWriter: Sendable {
         if !head.isHead { out.append(contentsOf: body) }
     }
 
-    /// Appends the head of a response without a known end: the connection's end is its own.
-    public static func appendEndless(_ type: ContentType, to out: inout [UInt8]) {
+    /// Appends the head of a response whose body ends when the connection closes.
+    public static func appendStreamingHead(_ type: ContentType, to out: inout [UInt8]) {
         self.append("HTTP/1.1 200 OK\r\nServer: Atoll\r\nConnection: close\r\n", to: &out)
         self.append("Cache-Control: no-store\r\nContent-Type: ", to: &out)
         self.append(type.value, to: &out)
@@ -109,7 +109,7 @@ public struct ResponseWriter: Sendable {
         self.append("HTTP/1.1 100 Continue\r\n\r\n", to: &out)
     }
 
-    /// Appends the answer to bytes that are no HTTP; the host closes after it.
+    /// Appends the response to a protocol error, after which the host closes the connection.
     public mutating func append(_ error: HTTPError, to out: inout [UInt8]) {
         guard error != .bodyTooLarge else {
             let head = ResponseHead(status: error.status, contentType: .none, keepsAlive: false)
@@ -122,7 +122,7 @@ public struct ResponseWriter: Sendable {
         )
     }
 
-    /// 52 characters of base 32: 26 random ones and the ending that all of the service's ids have.
+    /// Appends a 52-character request ID: 26 random base-32 digits and DynamoDB's fixed suffix.
     private mutating func appendRequestID(to out: inout [UInt8]) {
         var id = InlineArray<26, UInt8>(repeating: 0)
         var bits: UInt64 = 0

@@ -34,7 +34,7 @@ public enum HTTPSyntax {
             let text = UnsafeRawBufferPointer(rebasing: bytes[range])
             var index = 0
             while index + 8 <= text.count {
-                guard WordOfBytes(text, at: index).isSame(WordOfBytes(small, at: index)) else {
+                guard SWARWord(text, at: index).equalsIgnoringCase(SWARWord(small, at: index)) else {
                     return false
                 }
                 index += 8
@@ -96,11 +96,11 @@ public enum HTTPSyntax {
 
     /// Whether all bytes may stand in a header's value.
     ///
-    /// Many bytes a step, see ``WordOfBytes``: values are most of a request's head.
+    /// Many bytes a step, see ``SWARWord``: values are most of a request's head.
     private static func isFieldContent(_ text: UnsafeRawBufferPointer) -> Bool {
-        var index = BlockOfBytes.skip(text, from: 0) { atoll_is_field_content($0) }
+        var index = SIMDBlockScan.skip(text, from: 0) { atoll_is_field_content($0) }
         while index + 8 <= text.count {
-            let word = WordOfBytes(text, at: index)
+            let word = SWARWord(text, at: index)
             if word.below(0x20) | word.equal(to: 0x7F) != 0 {
                 // Unless it is a tab, which is rare.
                 for index in index..<index + 8 where !self.isFieldContent(text[index]) {

@@ -6,7 +6,7 @@ public struct LocalAddress: Equatable, Sendable {
     public let text: String
     public let port: UInt16
     /// False where the port is 80 because none was written.
-    public let namesPort: Bool
+    public let hasExplicitPort: Bool
     /// `/` where none was written; it can stand in a request's first line as it is.
     public let path: String
 
@@ -22,7 +22,7 @@ public struct LocalAddress: Equatable, Sendable {
         else { return nil }
         self.text = text
         self.port = port
-        self.namesPort = parts.count == 2
+        self.hasExplicitPort = parts.count == 2
         self.path = rest.count > authority.count ? String(rest.dropFirst(authority.count)) : "/"
     }
 }

@@ -2,7 +2,7 @@
 public struct JSONMismatch: Error, Equatable, Sendable, CustomStringConvertible {
     /// The value's location, such as `regions[0].name`; empty for the whole document.
     public var path: String
-    /// What is wrong there, such as `is missing`.
+    /// A description of the mismatch, such as `is missing`.
     public var problem: String
 
     public init(_ problem: String, at path: String = "") {
@@ -14,7 +14,7 @@ public struct JSONMismatch: Error, Equatable, Sendable, CustomStringConvertible 
         (self.path.isEmpty ? "the body" : "\"\(self.path)\"") + " " + self.problem
     }
 
-    fileprivate func inside(_ step: String) -> JSONMismatch {
+    fileprivate func prependingPath(_ step: String) -> JSONMismatch {
         let separator = self.path.isEmpty || self.path.hasPrefix("[") ? "" : "."
         return JSONMismatch(self.problem, at: step + separator + self.path)
     }
@@ -79,7 +79,7 @@ private struct MemberDecoder<Key: CodingKey>: KeyedDecodingContainerProtocol {
         do throws(JSONMismatch) {
             return try (member ?? .null).decoded()
         } catch {
-            throw error.inside(key.stringValue)
+            throw error.prependingPath(key.stringValue)
         }
     }
 
@@ -113,7 +113,7 @@ private struct ElementDecoder: UnkeyedDecodingContainer {
         do throws(JSONMismatch) {
             return try self.elements[self.currentIndex].decoded()
         } catch {
-            throw error.inside("[\(self.currentIndex)]")
+            throw error.prependingPath("[\(self.currentIndex)]")
         }
     }
 

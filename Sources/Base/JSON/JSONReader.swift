@@ -3,7 +3,7 @@ import Primitives
 
 /// Why a text is not JSON (RFC 8259), and at which byte that shows.
 public struct JSONError: Error, Equatable, Sendable {
-    /// What is wrong, in words.
+    /// The kind of syntax error, with its message.
     public enum Reason: String, Sendable {
         case unexpectedEnd = "the text ends too early"
         case unexpectedByte = "unexpected character"
@@ -24,7 +24,7 @@ public struct JSONError: Error, Equatable, Sendable {
     }
 }
 
-/// What a value is, known from its first byte.
+/// The type of a JSON value, determined by its first byte.
 public enum JSONKind: Equatable, Sendable {
     case object, array, string, number, isTrue, isFalse, null
 }
@@ -64,7 +64,7 @@ public struct JSONReader {
 
     // MARK: Values
 
-    /// What the next value is; nothing is consumed but white space.
+    /// Returns the next value's type, consuming only whitespace.
     public mutating func kind() throws(JSONError) -> JSONKind {
         switch try self.peek() {
         case UInt8(ascii: "{"): return .object
@@ -94,9 +94,9 @@ public struct JSONReader {
         try self.hasNext(until: UInt8(ascii: "]"))
     }
 
-    public mutating func null() throws(JSONError) { try self.word("null") }
-    public mutating func isTrue() throws(JSONError) { try self.word("true") }
-    public mutating func isFalse() throws(JSONError) { try self.word("false") }
+    public mutating func null() throws(JSONError) { try self.expectLiteral("null") }
+    public mutating func expectTrue() throws(JSONError) { try self.expectLiteral("true") }
+    public mutating func expectFalse() throws(JSONError) { try self.expectLiteral("false") }
 
     /// Opens an object or array if one is next.
     @inline(__always)
@@ -167,8 +167,8 @@ public struct JSONReader {
             while try self.nextElement() { try self.skip() }
         case .string: _ = try self.string()
         case .number: _ = try self.number()
-        case .isTrue: try self.isTrue()
-        case .isFalse: try self.isFalse()
+        case .isTrue: try self.expectTrue()
+        case .isFalse: try self.expectFalse()
         case .null: try self.null()
         }
     }
@@ -178,13 +178,13 @@ public struct JSONReader {
         let start = try self.valueStart()
         var index = start
         if index < self.input.count, self.input[index] == UInt8(ascii: "-") { index += 1 }
-        let integer = self.digits(from: index)
+        let integer = self.endOfDigits(from: index)
         guard integer > index, self.input[index] != UInt8(ascii: "0") || integer == index + 1
         else { throw JSONError(.badNumber, at: index) }
         index = integer
         var isDecimal = false
         if index < self.input.count, self.input[index] == UInt8(ascii: ".") {
-            let end = self.digits(from: index + 1)
+            let end = self.endOfDigits(from: index + 1)
             guard end > index + 1 else { throw JSONError(.badNumber, at: index) }
             isDecimal = true
             index = end
@@ -196,7 +196,7 @@ public struct JSONReader {
             {
                 first += 1
             }
-            let end = self.digits(from: first)
+            let end = self.endOfDigits(from: first)
             guard end > first else { throw JSONError(.badNumber, at: index) }
             isDecimal = true
             index = end
@@ -267,17 +267,17 @@ public struct JSONReader {
     /// The first byte from `start` on that is a quote, an escape, a control or not ASCII; the end
     /// of the input when there is none.
     ///
-    /// Many bytes a step, see ``WordOfBytes``.
+    /// Many bytes a step, see ``SWARWord``.
     @inline(__always)
     private func endOfPlain(from start: Int) -> Int {
         let raw = UnsafeRawBufferPointer(self.input)
-        var index = BlockOfBytes.skip(raw, from: start) { atoll_is_plain_ascii($0) }
+        var index = SIMDBlockScan.skip(raw, from: start) { atoll_is_plain_ascii($0) }
         while index + 8 <= raw.count {
-            let word = WordOfBytes(raw, at: index)
+            let word = SWARWord(raw, at: index)
             let special =
                 word.notASCII | word.below(0x20) | word.equal(to: UInt8(ascii: "\""))
                 | word.equal(to: UInt8(ascii: "\\"))
-            if special != 0 { return index + WordOfBytes.first(special) }
+            if special != 0 { return index + SWARWord.first(special) }
             index += 8
         }
         while index < raw.count, Self.isPlain(raw[index]) { index += 1 }
@@ -299,7 +299,7 @@ public struct JSONReader {
             }
             if byte == UInt8(ascii: "\\") { return try self.escapedString(start, index) }
             guard byte >= 0x80 else { throw JSONError(.unexpectedByte, at: index) }
-            index = try self.multibyte(index)
+            index = try self.validateMultibyte(at: index)
         }
     }
 
@@ -314,7 +314,7 @@ public struct JSONReader {
             guard index < end else { throw JSONError(.unexpectedEnd, at: end) }
             let byte = self.input[index]
             if byte >= 0x80 {
-                index = try self.multibyte(index)
+                index = try self.validateMultibyte(at: index)
                 continue
             }
             self.decoded.append(
@@ -388,7 +388,7 @@ public struct JSONReader {
     }
 
     /// Checks the multi-byte character at `index` (Unicode 15, table 3-7) and returns its end.
-    private func multibyte(_ index: Int) throws(JSONError) -> Int {
+    private func validateMultibyte(at index: Int) throws(JSONError) -> Int {
         let lead = self.input[index]
         let second: ClosedRange<UInt8>
         let count: Int
@@ -469,7 +469,7 @@ public struct JSONReader {
         return true
     }
 
-    private mutating func word(_ word: StaticString) throws(JSONError) {
+    private mutating func expectLiteral(_ word: StaticString) throws(JSONError) {
         let start = try self.valueStart()
         for index in 0..<word.utf8CodeUnitCount {
             guard start + index < self.input.count else {
@@ -482,7 +482,7 @@ public struct JSONReader {
         self.offset = start + word.utf8CodeUnitCount
     }
 
-    private func digits(from start: Int) -> Int {
+    private func endOfDigits(from start: Int) -> Int {
         var index = start
         while index < self.input.count, self.input[index] &- UInt8(ascii: "0") <= 9 { index += 1 }
         return index

@@ -1,10 +1,10 @@
-/// An error's answer, as the JSON protocols of AWS have it.
+/// Accessors for an error response in AWS's JSON protocols.
 extension JSONValue {
-    /// The name of the error, without its namespace; nil for an answer that is none.
+    /// The error's name without its namespace, or nil if the response is not an error.
     public var errorName: String? {
         self["__type"]?.string.map { String($0.split(separator: "#").last ?? "") }
     }
 
-    /// What the error says; a service's front end spells it `Message`.
+    /// The error's message, which AWS front ends spell `Message`.
     public var errorMessage: String? { self["message"]?.string ?? self["Message"]?.string }
 }

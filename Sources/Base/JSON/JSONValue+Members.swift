@@ -2,9 +2,9 @@ extension JSONValue {
     /// The elements of a member that is an array; none where there is no such member.
     public func list(_ name: String) -> [JSONValue] { self[name]?.array ?? [] }
 
-    /// The texts among them.
+    /// Returns the strings in an array member.
     public func texts(_ name: String) -> [String] { self.list(name).compactMap(\.string) }
 
-    /// A member that nodes leave out while it is zero.
+    /// Returns a counter member, or zero if it is absent.
     public func count(_ name: String) -> UInt64 { self[name]?.uint64 ?? 0 }
 }

@@ -46,7 +46,7 @@ public enum JSONValue: Equatable, Sendable {
         }
     }
 
-    /// This object, and behind its members those of another that it lacks.
+    /// Returns this object with the members of `other` that it lacks appended.
     public func adding(_ other: JSONValue) -> JSONValue {
         .object((self.members ?? []) + (other.members ?? []).filter { self[$0.name] == nil })
     }
@@ -111,10 +111,10 @@ extension JSONValue {
             try reader.null()
             self = .null
         case .isTrue:
-            try reader.isTrue()
+            try reader.expectTrue()
             self = .bool(true)
         case .isFalse:
-            try reader.isFalse()
+            try reader.expectFalse()
             self = .bool(false)
         case .number:
             let range = try reader.number().range

@@ -79,7 +79,7 @@ public struct JSONWriter: ~Copyable {
         self.count += size
     }
 
-    /// What `write` appends to an empty buffer; text that needs no escapes, without quotes.
+    /// Appends the bytes that `write` produces, without quotes or escaping.
     @inline(__always)
     public mutating func literal(_ write: (inout [UInt8]) -> Void) {
         self.digits.removeAll(keepingCapacity: true)
@@ -90,14 +90,14 @@ public struct JSONWriter: ~Copyable {
     // MARK: Structure
 
     @inline(__always)
-    public mutating func separate() {
+    public mutating func appendCommaIfNeeded() {
         if self.needsComma { self.append(UInt8(ascii: ",")) }
         self.needsComma = true
     }
 
     @inline(__always)
     public mutating func beginObject() {
-        self.separate()
+        self.appendCommaIfNeeded()
         self.append(UInt8(ascii: "{"))
         self.needsComma = false
     }
@@ -110,7 +110,7 @@ public struct JSONWriter: ~Copyable {
 
     @inline(__always)
     public mutating func beginArray() {
-        self.separate()
+        self.appendCommaIfNeeded()
         self.append(UInt8(ascii: "["))
         self.needsComma = false
     }
@@ -123,7 +123,7 @@ public struct JSONWriter: ~Copyable {
 
     /// A name that needs no escapes.
     public mutating func name(_ name: StaticString) {
-        self.separate()
+        self.appendCommaIfNeeded()
         self.append(UInt8(ascii: "\""))
         self.literal(name)
         self.append(UInt8(ascii: "\""))
@@ -144,7 +144,7 @@ public struct JSONWriter: ~Copyable {
     }
 
     public mutating func string(_ text: UnsafeRawBufferPointer) {
-        self.separate()
+        self.appendCommaIfNeeded()
         self.append(UInt8(ascii: "\""))
         self.escaped(text)
         self.append(UInt8(ascii: "\""))
@@ -168,13 +168,13 @@ public struct JSONWriter: ~Copyable {
     /// the reader does.
     @inline(__always)
     private static func endOfPlain(_ text: UnsafeRawBufferPointer, from start: Int) -> Int {
-        var index = BlockOfBytes.skip(text, from: start) { atoll_is_plain($0) }
+        var index = SIMDBlockScan.skip(text, from: start) { atoll_is_plain($0) }
         while index + 8 <= text.count {
-            let word = WordOfBytes(text, at: index)
+            let word = SWARWord(text, at: index)
             let special =
                 word.below(0x20) | word.equal(to: UInt8(ascii: "\""))
                 | word.equal(to: UInt8(ascii: "\\"))
-            if special != 0 { return index + WordOfBytes.first(special) }
+            if special != 0 { return index + SWARWord.first(special) }
             index += 8
         }
         while index < text.count, text[index] >= 0x20, text[index] != UInt8(ascii: "\""),
@@ -193,17 +193,17 @@ public struct JSONWriter: ~Copyable {
     }
 
     public mutating func bool(_ value: Bool) {
-        self.separate()
+        self.appendCommaIfNeeded()
         self.literal(value ? "true" : "false")
     }
 
     public mutating func null() {
-        self.separate()
+        self.appendCommaIfNeeded()
         self.literal("null")
     }
 
     public mutating func integer(_ value: some FixedWidthInteger) {
-        self.separate()
+        self.appendCommaIfNeeded()
         if value < 0 { self.append(UInt8(ascii: "-")) }
         self.digits.removeAll(keepingCapacity: true)
         DecimalText.append(UInt(value.magnitude), to: &self.digits)
@@ -212,7 +212,7 @@ public struct JSONWriter: ~Copyable {
 
     /// The text of a number, known to be one.
     public mutating func number(_ text: String) {
-        self.separate()
+        self.appendCommaIfNeeded()
         self.verbatim(Array(text.utf8))
     }
 

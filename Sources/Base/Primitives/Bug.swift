@@ -1,8 +1,8 @@
-/// A mistake that can be switched on in a simulated cluster, to show that simulation finds it.
+/// A bug that mutation tests inject into a simulated cluster, to prove that simulation detects it.
 ///
-/// Each is a few lines where a system might really have them wrong, behind a comparison with the
-/// settings' `bug`, which is nil everywhere but in a simulation that asks: a node process has no
-/// way to set it. What should catch each, and which faults it takes to show, stands in ``hint``.
+/// Each is a few lines of realistic faulty code, guarded by a comparison with the settings' `bug`.
+/// Only simulations can set that; a node process cannot. ``hint`` names the expected checker and
+/// the faults needed.
 public enum Bug: UInt8, CaseIterable, Sendable {
     // Last-writer-wins.
     case tieByArrival
@@ -60,7 +60,7 @@ public enum Bug: UInt8, CaseIterable, Sendable {
     case snapshotWithoutEntries
     case expiryOfRenewed
 
-    // Tables that regions share, and their namesakes.
+    // Global tables and recreated tables of the same name.
     case namesakeConfirmed
     case namesakeFed
     case replicaUnasked

@@ -1,9 +1,7 @@
-/// Estimates from a burst of frames what the link does that they crossed: what share it loses, and
-/// how fast it lets bytes through.
+/// Estimates a link's loss rate and throughput from a burst of frames.
 ///
-/// A link loses nothing for good: a lost frame arrives a retransmission later, and what was sent
-/// behind it waits for it. A frame that would have had to wait as long had it been lost itself
-/// tells nothing and is not counted; of all others it can be told.
+/// A lost frame arrives one retransmission later and delays the frames behind it. A frame is left
+/// out of the estimate if that delay would hide its own loss.
 public struct BurstMeter: Sendable {
     public struct Arrival: Equatable, Sendable {
         public var sentAt: Instant
@@ -29,12 +27,11 @@ public struct BurstMeter: Sendable {
 
     public var count: Int { self.arrivals.count }
 
-    /// How often frames were lost, among the times that they were sent, on a link of a known
-    /// latency; only frames of which it can be told.
+    /// Returns the lost and total transmissions on a link of known latency.
     ///
-    /// How late the receiver looks does not matter: it widens what is not counted.
+    /// Ambiguous frames are excluded. A slow receiver only makes more frames ambiguous.
     public func losses(latency: Nanoseconds) -> (lost: Int, among: Int) {
-        let retransmission = Link.retransmission(latency: latency)
+        let retransmission = Link.retransmissionDelay(latency: latency)
         let late = latency + retransmission
         var lost = 0
         var arrived = 0

@@ -50,7 +50,7 @@ public struct ByteWriter: Sendable {
     }
 }
 
-/// Bytes that end too early or hold what no writer writes.
+/// An error for truncated or malformed bytes.
 public struct DecodingError: Error, Equatable, Sendable {
     public var offset: Int
     public init(offset: Int) { self.offset = offset }
@@ -104,7 +104,7 @@ public struct ByteReader: Sendable {
         return value
     }
 
-    /// A count that a sane writer can have written: no more than the bytes that remain.
+    /// Reads a count and rejects one that exceeds the remaining bytes.
     public mutating func count() throws(DecodingError) -> Int {
         let value = try self.varint()
         guard value <= UInt64(self.remaining) else { throw DecodingError(offset: self.offset) }
@@ -115,7 +115,7 @@ public struct ByteReader: Sendable {
         guard count >= 0, count <= self.remaining else { throw DecodingError(offset: self.offset) }
         guard count > 0 else { return [] }
         defer { self.offset += count }
-        // A pointer: to copy a part of an array is dearer.
+        // Copying through a pointer is faster than copying an array slice.
         return self.bytes.withUnsafeBufferPointer {
             Array(UnsafeBufferPointer(rebasing: $0[self.offset..<self.offset + count]))
         }

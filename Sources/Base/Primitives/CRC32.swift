@@ -10,7 +10,8 @@ public enum CRC32 {
     }
 
     public static func checksum(_ bytes: UnsafeRawBufferPointer) -> UInt32 {
-        // Without bytes to point to it would give what a checksum begins with, which is the same.
+        // For a null pointer libdeflate returns the initial value, which is the checksum of no
+        // bytes.
         libdeflate_crc32(0, bytes.baseAddress, bytes.count)
     }
 }

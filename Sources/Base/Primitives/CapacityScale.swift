@@ -1,7 +1,7 @@
-/// At which part of the service's limits a cluster throttles.
+/// The fraction of DynamoDB's capacity limits at which a cluster throttles.
 ///
-/// Below ``real`` the cluster is a model: at a hundredth each request stands for a hundred, against
-/// the service's limits and against what a table has provisioned alike.
+/// At one hundredth, each request counts as a hundred against both DynamoDB's limits and
+/// provisioned capacity.
 public struct CapacityScale: Hashable, Sendable {
     public let millionths: UInt32
 
@@ -37,6 +37,6 @@ public struct CapacityScale: Hashable, Sendable {
         return "×0." + digits
     }
 
-    /// What half a capacity unit stands for, in millionths of a unit.
+    /// The scaled cost of half a capacity unit, in microunits.
     public var microunitsPerHalfUnit: Int64 { 500_000_000_000 / Int64(self.millionths) }
 }

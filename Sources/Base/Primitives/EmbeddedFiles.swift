@@ -11,8 +11,8 @@ public enum EmbeddedFiles {
     }()
 
     public static func bytes(of name: String) -> [UInt8] {
-        guard let place = self.names.firstIndex(of: name),
-            let text = atoll_embedded_text(Int32(place))
+        guard let index = self.names.firstIndex(of: name),
+            let text = atoll_embedded_text(Int32(index))
         else { preconditionFailure("\(name) is listed in embedded.c") }
         return Array(String(cString: text).utf8)
     }

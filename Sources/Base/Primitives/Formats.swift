@@ -1,21 +1,21 @@
-/// The formats that a binary knows: of frames, log entries and stored records together.
+/// The format versions that a binary supports for frames, log entries and stored records.
 ///
-/// One number stands for all layouts at once, as a cluster version does in CockroachDB. What is
-/// kept is read by later processes and passed on to other nodes, so a binary may read a format
-/// before it writes it; `docs/internals/development.md` says how the numbers move.
+/// One number covers all layouts, like CockroachDB's cluster version. Stored data is read by later
+/// processes and sent to other nodes, so a binary may read a format before it writes it. See
+/// `docs/internals/development.md`.
 public struct Formats: Equatable, Sendable {
-    /// Those of this binary.
+    /// The formats of this binary.
     ///
-    /// - 10: the first that mixes with others.
-    /// - 11: nodes of a region tell each other what their clocks show.
-    /// - 12: the catalog keeps what the rules for changes of capacity go by.
-    /// - 13: nodes share the capacity of tables, and refuse work for want of it.
-    /// - 14: tables are archived and loaded. Only a cluster in which one is writes it.
-    /// - 15: tables are strong, and replicas denied. Only a cluster in which one is writes it.
-    /// - 16: a strong table's log says which region keeps it. Only written once one is dissolved.
-    /// - 17: a table's record has optional sections. Written only once a table uses one.
+    /// - 10: the first that supports mixed versions.
+    /// - 11: a region's nodes exchange clock readings.
+    /// - 12: the catalog stores the state for limiting capacity changes.
+    /// - 13: nodes share table capacity and throttle requests.
+    /// - 14: archives and loads. Written only once a table uses them.
+    /// - 15: strong tables and denied replicas. Written only once one exists.
+    /// - 16: a shared log names the surviving region. Written only once a table is dissolved.
+    /// - 17: optional sections in table records. Written only once a table uses one.
     public static let own = Formats(oldest: 10, written: 12, newest: 17)
-    /// The first in which nodes tell each other what their clocks show.
+    /// The first format in which nodes exchange clock readings.
     public static let clocks: UInt16 = 11
     /// The first whose nodes share capacity, and take part in traces.
     public static let capacityAndTraces: UInt16 = 13
@@ -24,19 +24,19 @@ public struct Formats: Equatable, Sendable {
     /// The first whose tables share logs between regions.
     public static let strongTables: UInt16 = 15
     /// The first whose time is scaled, and whose replicas can lose their permission.
-    public static let longRules: UInt16 = 15
+    public static let longTimeouts: UInt16 = 15
     /// The first whose shared logs name the region that keeps a table which is dissolved.
     public static let survivors: UInt16 = 16
     /// The first format whose table records have optional sections, such as vector indexes.
     public static let recordSections: UInt16 = 17
 
-    /// The earliest that it reads.
+    /// The oldest readable format.
     public var oldest: UInt16
-    /// The latest in its logs and stores.
+    /// The newest format in the logs and stores.
     ///
-    /// Of a node it is what its binary writes, or a later one that other nodes have given it.
+    /// For a node, this is its binary's default or a newer format received from other nodes.
     public var written: UInt16
-    /// The latest that it reads, and speaks to a node that has it too.
+    /// The newest readable format, which is also used with peers that support it.
     public var newest: UInt16
 
     public init(oldest: UInt16, written: UInt16, newest: UInt16) {
@@ -50,7 +50,7 @@ public struct Formats: Equatable, Sendable {
     }
 
     /// The format of the frames between two nodes; nil when one cannot read what the other keeps.
-    public func agreed(with other: Formats) -> UInt16? {
+    public func negotiated(with other: Formats) -> UInt16? {
         guard self.reads(Int(other.written)), other.reads(Int(self.written)) else { return nil }
         return min(self.newest, other.newest)
     }

@@ -1,6 +1,6 @@
-/// A binary heap: the least element comes first; insertion and removal are O(log n).
+/// A binary min-heap with O(log n) insertion and removal.
 ///
-/// What is equal comes in any order, so elements whose order matters say all of it themselves.
+/// It is not stable, so elements must break ties themselves if order matters.
 public struct Heap<Element: Comparable> {
     var elements: [Element] = []
 

@@ -1,4 +1,4 @@
-/// How names, and what may be missing, stand in messages and records.
+/// The binary encoding of identifiers, lists and optionals.
 extension ByteWriter {
     public mutating func partition(_ id: PartitionID) { self.varint(id.number) }
 
@@ -41,7 +41,7 @@ extension ByteReader {
 
     /// One of an enumeration's cases, by its number.
     @inlinable
-    public mutating func choice<Choice: RawRepresentable<UInt8>>() throws(DecodingError) -> Choice {
+    public mutating func enumCase<Choice: RawRepresentable<UInt8>>() throws(DecodingError) -> Choice {
         guard let choice = Choice(rawValue: try self.u8()) else {
             throw DecodingError(offset: self.offset)
         }

@@ -1,15 +1,15 @@
-/// A region's rank: its number in the cluster's data, which also breaks ties between stamps.
+/// A region's rank: its number in the cluster's data, which also breaks ties between timestamps.
 public struct RegionID: Hashable, Comparable, Sendable {
     public var rank: UInt8
     public init(_ rank: UInt8) { self.rank = rank }
-    public static func < (lhs: Self, rhs: Self) -> Bool { lhs.rank < rhs.rank }
+    public static func < (_ lhs: Self, _ rhs: Self) -> Bool { lhs.rank < rhs.rank }
 }
 
 /// A node's number in the cluster's data, from zero, over all regions.
 public struct NodeID: Hashable, Comparable, Sendable {
     public var index: UInt16
     public init(_ index: UInt16) { self.index = index }
-    public static func < (lhs: Self, rhs: Self) -> Bool { lhs.index < rhs.index }
+    public static func < (_ lhs: Self, _ rhs: Self) -> Bool { lhs.index < rhs.index }
 }
 
 /// One incarnation of a node: a node that lost its disk returns with the next incarnation, because
@@ -19,8 +19,9 @@ public struct NodeID: Hashable, Comparable, Sendable {
 /// had one of the group before, and erased it.
 public struct ReplicaID: Hashable, Comparable, Sendable {
     public var node: NodeID
-    /// Tells apart the moves of a region, and comes round after 65,535 of them; zero for a replica
-    /// that no move brought, and for the node itself.
+    /// Identifies the move that created the replica, wrapping after 65,535 moves in a region.
+    ///
+    /// It is zero for an initially placed replica and for the node itself.
     public var tenure: UInt16
     public var incarnation: UInt32
 
@@ -30,7 +31,7 @@ public struct ReplicaID: Hashable, Comparable, Sendable {
         self.incarnation = incarnation
     }
 
-    public static func < (lhs: Self, rhs: Self) -> Bool {
+    public static func < (_ lhs: Self, _ rhs: Self) -> Bool {
         (lhs.node.index, lhs.incarnation, lhs.tenure)
             < (rhs.node.index, rhs.incarnation, rhs.tenure)
     }
@@ -45,7 +46,7 @@ public struct ReplicaID: Hashable, Comparable, Sendable {
 public struct TableID: Hashable, Comparable, Sendable {
     public var number: UInt64
     public init(_ number: UInt64) { self.number = number }
-    public static func < (lhs: Self, rhs: Self) -> Bool { lhs.number < rhs.number }
+    public static func < (_ lhs: Self, _ rhs: Self) -> Bool { lhs.number < rhs.number }
 
     /// The version of the catalog that made the table or index.
     public var version: UInt64 { self.number & (1 << 48 - 1) }
@@ -59,7 +60,7 @@ public struct PartitionID: Hashable, Comparable, Sendable {
     /// The group that holds a region's tables, partition map and node incarnations.
     public static let catalog = PartitionID(0)
 
-    public static func < (lhs: Self, rhs: Self) -> Bool { lhs.number < rhs.number }
+    public static func < (_ lhs: Self, _ rhs: Self) -> Bool { lhs.number < rhs.number }
 }
 
 /// A request that one host gave to its core; unique per host while the process lives.

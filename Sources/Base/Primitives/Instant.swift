@@ -20,8 +20,8 @@ public struct Instant: Hashable, Comparable, Sendable {
 
     public static let zero = Instant(nanoseconds: 0)
     public static let distantFuture = Instant(nanoseconds: .max)
-    public static func < (lhs: Self, rhs: Self) -> Bool { lhs.nanoseconds < rhs.nanoseconds }
-    public static func + (lhs: Self, rhs: Nanoseconds) -> Instant {
+    public static func < (_ lhs: Self, _ rhs: Self) -> Bool { lhs.nanoseconds < rhs.nanoseconds }
+    public static func + (_ lhs: Self, _ rhs: Nanoseconds) -> Instant {
         Instant(nanoseconds: lhs.nanoseconds &+ rhs)
     }
 
@@ -37,7 +37,7 @@ public struct WallTime: Hashable, Comparable, Sendable {
 
     public init(nanoseconds: UInt64) { self.nanoseconds = nanoseconds }
 
-    /// As requests name times; one beyond what can be told is the last that can.
+    /// Creates a time from Unix seconds, saturating on overflow.
     public init(seconds: UInt64) {
         let (nanoseconds, overflows) = seconds.multipliedReportingOverflow(by: 1_000_000_000)
         self.nanoseconds = overflows ? .max : nanoseconds
@@ -46,5 +46,5 @@ public struct WallTime: Hashable, Comparable, Sendable {
     /// Whole seconds since 1970.
     public var epochSecond: Int { Int(self.nanoseconds / 1_000_000_000) }
 
-    public static func < (lhs: Self, rhs: Self) -> Bool { lhs.nanoseconds < rhs.nanoseconds }
+    public static func < (_ lhs: Self, _ rhs: Self) -> Bool { lhs.nanoseconds < rhs.nanoseconds }
 }

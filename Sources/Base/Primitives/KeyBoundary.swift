@@ -1,9 +1,10 @@
-/// A place between two storage keys, which begin with their token and sort by their bytes.
+/// A boundary between storage keys, which start with their token and sort bytewise.
 ///
-/// Nearly all lie before the first key of a token. One that has a ``rest`` cuts an item collection.
+/// Most boundaries precede a token's first key. One with a non-empty ``rest`` splits an item
+/// collection.
 public struct KeyBoundary: Hashable, Comparable, Sendable {
     public let token: Token
-    /// What follows the token in the first key behind the boundary.
+    /// The bytes that follow the token in the first key after the boundary.
     public let rest: [UInt8]
 
     /// Longer than any key of an item or of an index's entry.
@@ -17,7 +18,7 @@ public struct KeyBoundary: Hashable, Comparable, Sendable {
     /// Just before a storage key, or before all that begin with these bytes.
     public init(key: [UInt8]) { self.init(Self.token(of: key), rest: Array(key[8...])) }
 
-    /// The lowest storage key behind it.
+    /// The lowest storage key after the boundary.
     public var bytes: [UInt8] { withUnsafeBytes(of: self.token.bigEndian, Array.init) + self.rest }
 
     /// Whether a storage key lies before it.
@@ -27,7 +28,7 @@ public struct KeyBoundary: Hashable, Comparable, Sendable {
         return key[8...].lexicographicallyPrecedes(self.rest)
     }
 
-    public static func < (lhs: Self, rhs: Self) -> Bool {
+    public static func < (_ lhs: Self, _ rhs: Self) -> Bool {
         lhs.token == rhs.token
             ? lhs.rest.lexicographicallyPrecedes(rhs.rest) : lhs.token < rhs.token
     }

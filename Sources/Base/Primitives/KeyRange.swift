@@ -3,7 +3,7 @@
 /// Never empty.
 public struct KeyRange: Hashable, Sendable {
     public let start: KeyBoundary
-    /// Nil behind the last key of all.
+    /// The exclusive upper bound, or nil for the end of the key space.
     public let end: KeyBoundary?
 
     public static let whole = KeyRange(first: 0, last: .max)
@@ -33,13 +33,13 @@ public struct KeyRange: Hashable, Sendable {
         !self.start.isAbove(key) && self.end?.isAbove(key) != false
     }
 
-    /// Whether it has the first key behind a boundary.
+    /// Whether the range contains the first key after a boundary.
     public func contains(_ boundary: KeyBoundary) -> Bool {
-        self.start <= boundary && self.endsBehind(boundary)
+        self.start <= boundary && self.endsAfter(boundary)
     }
 
     public func overlaps(_ other: KeyRange) -> Bool {
-        self.endsBehind(other.start) && other.endsBehind(self.start)
+        self.endsAfter(other.start) && other.endsAfter(self.start)
     }
 
     public func covers(_ other: KeyRange) -> Bool {
@@ -61,12 +61,12 @@ public struct KeyRange: Hashable, Sendable {
         return (lower, upper)
     }
 
-    /// Together with the range that follows it; nil for any other.
+    /// Returns the union with the range that directly follows, or nil if `next` does not.
     public func joined(with next: KeyRange) -> KeyRange? {
         self.end == next.start ? KeyRange(start: self.start, end: next.end) : nil
     }
 
-    private func endsBehind(_ boundary: KeyBoundary) -> Bool {
+    private func endsAfter(_ boundary: KeyBoundary) -> Bool {
         self.end.map { boundary < $0 } ?? true
     }
 

@@ -1,4 +1,4 @@
-/// What a directed link between two nodes does to the bytes that cross it.
+/// The simulated latency, loss and bandwidth of a directed link between two nodes.
 public struct LinkSettings: Hashable, Sendable {
     /// One-way delay.
     public var latency: Nanoseconds
@@ -48,7 +48,7 @@ public struct Link: Sendable {
     private static let retransmissionMin: Nanoseconds = .milliseconds(200)
 
     /// How much later than others a lost frame arrives.
-    public static func retransmission(latency: Nanoseconds) -> Nanoseconds {
+    public static func retransmissionDelay(latency: Nanoseconds) -> Nanoseconds {
         max(self.retransmissionMin, 4 * latency)
     }
 
@@ -58,11 +58,11 @@ public struct Link: Sendable {
         self.random = SplitMix64(seed: seed)
     }
 
-    /// Behaves otherwise from now on.
+    /// Applies new settings to the link.
     ///
-    /// Whoever holds frames for it asks for all their times again, in their order. Else what a
-    /// narrow link had kept back would block it long after its healing. One that stays narrow has
-    /// all that still before it: the wire is free for the first of them now, not when it was sent.
+    /// The caller must recompute the delivery times of all held frames, in order, or a slow link's
+    /// backlog would block it long after healing. If bandwidth stays limited, that backlog starts
+    /// transmitting now, not at its original send time.
     public mutating func change(to settings: LinkSettings, now: Instant) {
         self.settings = settings
         self.isInstant = settings.isInstant
@@ -73,7 +73,7 @@ public struct Link: Sendable {
     /// When a frame of `size` bytes sent at `sentAt` is delivered, or nil when the link is cut.
     ///
     /// Never earlier than a frame that was offered before it.
-    public mutating func delivery(sentAt: Instant, size: Int) -> Instant? {
+    public mutating func deliveryTime(sentAt: Instant, size: Int) -> Instant? {
         guard !self.settings.isCut else { return nil }
         var start = sentAt
         if let bandwidth = self.settings.bandwidth, bandwidth > 0 {
@@ -88,7 +88,7 @@ public struct Link: Sendable {
         while self.settings.lossPerMillion > 0,
             self.random.chance(UInt64(self.settings.lossPerMillion), outOf: 1_000_000)
         {
-            arrival = arrival + Self.retransmission(latency: self.settings.latency)
+            arrival = arrival + Self.retransmissionDelay(latency: self.settings.latency)
         }
         self.lastDelivery = max(self.lastDelivery, arrival)
         return self.lastDelivery

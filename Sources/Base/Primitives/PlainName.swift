@@ -1,12 +1,12 @@
 /// Names of letters, digits, `-` and `_`, which mean the same in paths, addresses and texts.
 public enum PlainName {
-    /// Whether a text has nothing but letters and digits of ASCII, and these marks.
-    public static func isPlain(_ text: String, marks: String) -> Bool {
-        text.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || marks.contains($0)) }
+    /// Whether a text contains only ASCII letters, digits and the given punctuation.
+    public static func isPlain(_ text: String, punctuation: String) -> Bool {
+        text.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || punctuation.contains($0)) }
     }
 
     /// Whether a text is such a name, of 1 to 64 characters.
-    public static func isOne(_ text: String) -> Bool {
+    public static func isValid(_ text: String) -> Bool {
         (1...64).contains(text.utf8.count)
             && text.utf8.allSatisfy { byte in
                 switch byte {

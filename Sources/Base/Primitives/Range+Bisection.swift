@@ -1,5 +1,5 @@
 extension Range<Int> {
-    /// The first place at which a condition holds that also holds at all later ones; else the end.
+    /// Returns the first index at which a monotonic predicate holds, or the upper bound.
     @inlinable @inline(__always)
     public func bisect(_ holds: (Int) -> Bool) -> Int {
         var (low, high) = (self.lowerBound, self.upperBound)

@@ -1,13 +1,12 @@
-/// How long a change waits at its region before it is sent to another.
+/// The time that a change waits in its source region before it is replicated.
 ///
-/// The real service takes longer to replicate than the way between its regions; this stands for
-/// what it does meanwhile. The wait follows from the moment of the commit alone: a new leader, who
-/// reads a change from the log, sends it when its predecessor would have. All changes of one
-/// stretch of time wait equally long, so that keeping their order does not push the waits of a
-/// busy partition up to the longest.
+/// This models DynamoDB's replication latency beyond the network's. The wait depends only on the
+/// commit time, so a new leader releases a change when its predecessor would have. All changes in
+/// one interval share a wait; otherwise in-order delivery would push a busy partition's waits to
+/// the maximum.
 public struct ReplicationDelay: Hashable, Sendable {
     public var delay: Nanoseconds
-    /// Drawn anew for each stretch, evenly from 0 to this, and added.
+    /// The upper bound of a uniform random addition, drawn once per interval.
     public var jitter: Nanoseconds
 
     public init(delay: Nanoseconds, jitter: Nanoseconds = 0) {
@@ -20,16 +19,13 @@ public struct ReplicationDelay: Hashable, Sendable {
     public var isNone: Bool { self == .none }
     public var longest: Nanoseconds { self.delay + self.jitter }
 
-    /// When a change may be sent, apart from those before it.
+    /// Returns the earliest send time of a change, ignoring the changes before it.
     ///
-    /// - Parameters:
-    ///   - instant: of its commit.
-    ///   - way: tells partitions and destinations apart, which draw for themselves.
-    /// - Returns: the commit plus the delay and what was drawn.
-    public func release(committedAt instant: Instant, way: UInt64) -> Instant {
+    /// `link` seeds the jitter separately for each partition and destination.
+    public func releaseTime(committedAt instant: Instant, link: UInt64) -> Instant {
         guard self.jitter > 0 else { return instant + self.delay }
-        let stretch = instant.nanoseconds / self.jitter
-        var random = SplitMix64(seed: way &* 0x9E37_79B9_7F4A_7C15 ^ stretch)
+        let interval = instant.nanoseconds / self.jitter
+        var random = SplitMix64(seed: link &* 0x9E37_79B9_7F4A_7C15 ^ interval)
         return instant + self.delay + random.below(self.jitter + 1)
     }
 }

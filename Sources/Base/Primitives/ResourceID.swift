@@ -1,4 +1,4 @@
-/// 128 bits that tell a resource from all others, shown as a UUID.
+/// A 128-bit resource identifier, formatted as a UUID.
 public struct ResourceID: Hashable, Sendable {
     public var high: UInt64
     public var low: UInt64
@@ -8,7 +8,7 @@ public struct ResourceID: Hashable, Sendable {
         self.low = low
     }
 
-    /// The same whenever it is made of the same text.
+    /// Derives an identifier deterministically from a text.
     public init(of text: String, seed: UInt64 = 0) { self.init(of: Array(text.utf8), seed: seed) }
 
     public init(of bytes: [UInt8], seed: UInt64 = 0) {
@@ -40,7 +40,7 @@ public struct ResourceID: Hashable, Sendable {
     }
 }
 
-/// The one account of AWS that there is; it owns everything here.
+/// The single AWS account that owns all resources.
 public enum OwnAccount {
     public static let id = "000000000000"
 }

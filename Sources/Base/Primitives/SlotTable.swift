@@ -1,9 +1,8 @@
-/// Things under way, found by a number that is not used again soon; walked in slot order, so the
-/// same inputs give the same order.
+/// A generational table of in-flight operations, with deterministic iteration in slot order.
 ///
-/// Insertion, look-up and removal are O(1). The number is generation × 2³² + slot, so that an
-/// answer to something long gone finds nothing. Numbers that other nodes hear of begin with a drawn
-/// generation: those of this node's former process must not name anything here.
+/// Insertion, lookup and removal are O(1). An ID is generation × 2³² + slot, so a late response to
+/// a removed element finds nothing. Tables whose IDs reach other nodes start at a random
+/// generation, so that IDs from an earlier process do not match.
 public struct SlotTable<Element> {
     var slots: [(generation: UInt32, element: Element?)] = []
     var free: [Int] = []
@@ -33,7 +32,7 @@ public struct SlotTable<Element> {
         }
     }
 
-    /// Changes an element where it lies.
+    /// Modifies an element in place.
     public mutating func update(_ id: UInt64, _ change: (inout Element) -> Void) {
         guard let slot = self.slot(of: id) else { return }
         change(&self.slots[slot].element!)
@@ -59,9 +58,9 @@ public struct SlotTable<Element> {
         return found
     }
 
-    /// What does not hold, in words.
+    /// Returns a description of each violated invariant.
     public func checkInvariants() -> [String] {
-        var broken = BrokenInvariants()
+        var broken = InvariantViolations()
         let used = self.slots.count { $0.element != nil }
         broken.expect(used == self.count, "\(self.count) things in \(used) slots")
         broken.expect(used + self.free.count == self.slots.count, "slots that nobody can find")

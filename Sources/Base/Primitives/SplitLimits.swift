@@ -1,4 +1,4 @@
-/// When partitions split and merge by themselves; the defaults of splits are the service's.
+/// The thresholds for automatic splits and merges; the split defaults are DynamoDB's.
 public struct SplitLimits: Equatable, Sendable {
     /// A partition with more bytes of items is split.
     public var bytes: UInt64 = 10 << 30
@@ -10,13 +10,13 @@ public struct SplitLimits: Equatable, Sendable {
     /// How long two neighbours are cold and small before they are merged.
     public var mergeAfter: Nanoseconds = .seconds(3_600)
 
-    /// Two neighbours are cold and small below this part of each limit, taken together: what is
-    /// merged is far from being split again.
+    /// Neighbours merge only if their sum is below each limit divided by this, far from splitting
+    /// again.
     public static let coldDivisor: UInt64 = 4
 
     public init() {}
 
-    /// Heat is measured over periods of this length, several for each decision.
+    /// The period over which load is measured; each decision spans several.
     public var period: Nanoseconds {
         min(max(min(self.splitAfter, self.mergeAfter) / 4, .milliseconds(250)), .seconds(5))
     }

@@ -1,16 +1,16 @@
-/// How many times as fast as on the service the rules of hours and days run.
+/// The factor by which DynamoDB's timeouts of hours and days are shortened.
 ///
-/// No clock runs faster: leases, elections, round trips and stamps stay as they are. Only the spans
-/// that ``LongRule`` names are divided.
+/// No clock runs faster: leases, elections, round trips and timestamps are unaffected. Only each
+/// ``LongTimeout`` is divided.
 public struct TimeScale: Hashable, Sendable {
     public let factor: UInt64
 
     public static let real = TimeScale(unchecked: 1)
     public static let factors: ClosedRange<UInt64> = 1...1_000_000
-    /// What may be written, for messages.
+    /// A description of the valid values, for error messages.
     public static let allowed = "real, or a whole factor from x1 to x1000000"
 
-    /// Nothing is shorter than a node's round over its tables.
+    /// The shortest scaled timeout, which is one pass of a node over its tables.
     private static let spanMin: Nanoseconds = .milliseconds(100)
     private static let hour: Nanoseconds = .seconds(3_600)
 
@@ -31,44 +31,45 @@ public struct TimeScale: Hashable, Sendable {
     /// `real`, or `×1000`.
     public var text: String { self == .real ? "real" : "×\(self.factor)" }
 
-    /// How long a rule takes here.
-    public func span(of rule: LongRule) -> Nanoseconds {
+    /// Returns a timeout's scaled duration.
+    public func span(of rule: LongTimeout) -> Nanoseconds {
         max(rule.span / self.factor, Self.spanMin)
     }
 
-    /// How long a time takes here that somebody wrote: from an hour on it is the service's.
+    /// Scales a user-specified duration if it is at least an hour.
     public func span(written: Nanoseconds) -> Nanoseconds {
         written < Self.hour ? written : written / self.factor
     }
 
-    /// What a span here stands for on the service.
-    public func onService(_ span: Nanoseconds) -> Nanoseconds {
+    /// Returns the duration in DynamoDB that a scaled duration represents.
+    public func unscaled(_ span: Nanoseconds) -> Nanoseconds {
         let (product, overflows) = span.multipliedReportingOverflow(by: self.factor)
         return overflows ? .max : product
     }
 }
 
-/// All that ``TimeScale`` shortens.
-public enum LongRule: Sendable {
-    /// A replica without its permission becomes a table of its own.
+/// The timeouts that ``TimeScale`` shortens.
+public enum LongTimeout: Sendable {
+    /// The time until a replica without replication permission becomes a standalone table.
     case denial
-    /// One of a strong table is lost.
+    /// The time until a strong table's denied replica is permanently lost.
     case strongDenial
-    /// Tombstones of global tables are kept at least this long: a clock that is behind by less
-    /// cannot stamp a write as older than one that is gone.
+    /// The minimum retention of tombstones in global tables.
+    ///
+    /// A clock that lags by less cannot issue a timestamp older than a collected tombstone.
     case tombstoneAge
-    /// How often a partition's tombstones are gone through; each pass goes in slices.
+    /// The interval between incremental scans of a partition's tombstones.
     case tombstoneSweep
     case shardAge, streamRetention
     /// The longest that an expired item waits for its deletion.
     case expiry
-    /// The windows in which only so many changes of a table's setting are taken.
+    /// The windows in which the number of changes to a table's setting is limited.
     case timeToLiveChanges, billingChanges, classChanges
-    /// From the loss of its key of KMS until a table refuses, until its status says so, and until
-    /// it is archived.
+    /// The times from the loss of a KMS key until a table rejects requests, shows that status, and
+    /// is archived.
     case keyCache, keyNotice, keyArchival
 
-    /// On the service.
+    /// The unscaled duration.
     public var span: Nanoseconds {
         switch self {
         case .keyCache: .seconds(300)

@@ -1,11 +1,10 @@
-/// A transaction: when it began, by the clock of the node that coordinates it, and what tells it
-/// from others of that moment.
+/// Identifies a transaction by its start time on the coordinator's clock and a number.
 ///
-/// Requests with the same token and parameters share most of their number: where two of them meet,
-/// they know that they are one and the same.
+/// Requests with the same token and parameters share the high bits of the number, so duplicates
+/// recognize each other.
 ///
-/// The order is that of age, as far as clocks agree: where two transactions meet, the older one may
-/// wait for the younger to give way.
+/// IDs sort by age, as far as clocks agree. In a conflict, the older transaction may wait for the
+/// younger to abort.
 public struct TransactionID: Hashable, Comparable, Sendable {
     public var time: UInt64
     public var number: UInt64
@@ -15,33 +14,31 @@ public struct TransactionID: Hashable, Comparable, Sendable {
         self.number = number
     }
 
-    private static let ownBits: UInt64 = 0xFFFF
+    private static let nonceMask: UInt64 = 0xFFFF
 
-    /// A name that tells of which kind the request is.
+    /// Creates an ID whose high bits identify the request and whose low bits distinguish its
+    /// attempts.
     ///
-    /// - Parameters:
-    ///   - time: when it began.
-    ///   - kind: the same for the same request; anything for one without a token.
-    ///   - chance: tells it from others of its kind.
-    public init(time: UInt64, kind: UInt64, chance: UInt64) {
-        self.init(time: time, number: kind & ~Self.ownBits | chance & Self.ownBits)
+    /// `requestHash` may be arbitrary for a request without a token.
+    public init(time: UInt64, requestHash: UInt64, nonce: UInt64) {
+        self.init(time: time, number: requestHash & ~Self.nonceMask | nonce & Self.nonceMask)
     }
 
     /// Whether both are the same request, made twice.
-    public func isTwin(of other: Self) -> Bool {
-        self.number | Self.ownBits == other.number | Self.ownBits
+    public func isSameRequest(as other: Self) -> Bool {
+        self.number | Self.nonceMask == other.number | Self.nonceMask
     }
 
-    /// The name under which the same request begins anew.
+    /// The ID for the next attempt of the same request.
     public var next: Self {
-        Self(time: self.time, kind: self.number, chance: self.number &+ 1)
+        Self(time: self.time, requestHash: self.number, nonce: self.number &+ 1)
     }
 
-    public static func < (lhs: Self, rhs: Self) -> Bool {
+    public static func < (_ lhs: Self, _ rhs: Self) -> Bool {
         (lhs.time, lhs.number) < (rhs.time, rhs.number)
     }
 
-    /// As people see it.
+    /// The ID's display form.
     public var text: String {
         String(self.time, radix: 36) + "-" + String(self.number, radix: 36)
     }

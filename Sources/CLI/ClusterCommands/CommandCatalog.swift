@@ -1,10 +1,10 @@
 public import CommandKit
 public import ControlAPI
 
-/// The commands that start a cluster, or ask its supervisor.
+/// The commands that start a cluster or call its supervisor.
 public enum CommandCatalog {
-    public static let all = CommandSpec.all(
-        in: [
+    public static let all = CommandSpec.parse(
+        [
             lifecycle, changes, observation, RingView.help, SupervisorCommands.loadHelp,
             FaultCommand.help, files,
         ].joined(
@@ -12,12 +12,12 @@ public enum CommandCatalog {
         )
     )
 
-    /// Converts the words after `atoll fault` to a request, with the errors of that command.
-    @Sendable public static func parseFault(_ words: [String]) throws(ClusterError) -> FaultRequest
+    /// Converts the arguments of `atoll fault` to a request, with the errors of that command.
+    @Sendable public static func parseFault(_ arguments: [String]) throws(ClusterError) -> FaultRequest
     {
         let parsed: CommandRequest
         do throws(UsageError) {
-            parsed = try ArgumentParser(commands: self.all).parse(["fault"] + words)
+            parsed = try ArgumentParser(commands: self.all).parse(["fault"] + arguments)
         } catch {
             throw ClusterError(error.message, hint: error.hint)
         }
@@ -30,7 +30,7 @@ public enum CommandCatalog {
     }
 
     private static let clusterAndJSON = CommonOptions.clusterAndJSON
-    private static let reshaped = """
+    private static let repartitionOptions = """
         TABLE: the table
         --partition N: the partition's number in "atoll partitions"
         --key KEY: select the partition by partition key, or by partition key|sort key
@@ -100,7 +100,7 @@ public enum CommandCatalog {
         = the change was rejected or abandoned
         = the change is complete but not fully verified
         """
-    private static let wish = """
+    private static let topologyOptions = """
         [TOPOLOGY]: a file, or a built-in name (default: the cluster's current file)
         --without-replicas: do not extend tables that span all regions to new regions
         \(clusterAndJSON)
@@ -130,7 +130,7 @@ public enum CommandCatalog {
 
         cluster plan: preview the changes that "atoll cluster apply" would make
         ~ plan
-        \(wish)
+        \(topologyOptions)
         $ atoll cluster plan # after the file was edited
         $ atoll cluster plan five-regions # against another file
         = the plan can be applied, or there are no changes
@@ -138,7 +138,7 @@ public enum CommandCatalog {
 
         cluster apply: change a running cluster to match its topology file
         ~ apply
-        \(wish)
+        \(topologyOptions)
         $ atoll cluster apply # nodes, regions, links, clocks and settings
         \(outcomes)
 
@@ -219,7 +219,7 @@ public enum CommandCatalog {
 
         partition split: split a partition online and wait for the split to finish
         ~ partitions split
-        \(Self.reshaped)
+        \(Self.repartitionOptions)
         --at KEY: split just before this key (default: the midpoint by size)
         \(clusterAndJSON)
         $ atoll partition split music --partition 2 # into halves
@@ -228,7 +228,7 @@ public enum CommandCatalog {
 
         partition merge: merge a partition with the next and wait for the merge to finish
         ~ partitions merge
-        \(Self.reshaped)
+        \(Self.repartitionOptions)
         \(clusterAndJSON)
         $ atoll partition merge music --partition 2 # the second and the third
 

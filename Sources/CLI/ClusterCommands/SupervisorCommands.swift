@@ -18,7 +18,7 @@ public struct SupervisorCommands {
             guard command.spec.name == "diff", command.alias == nil else { throw error }
             // A comparison that could not run is inconclusive, not a difference.
             console.error(error.message, hint: error.hint)
-            return ExitCode.undecided
+            return ExitCode.inconclusive
         }
     }
 
@@ -31,7 +31,7 @@ public struct SupervisorCommands {
         let reply = try self.call(route, request)
         let view = text(reply.value, self.console.style)
         self.console.print(reply.json, for: self.command, or: view)
-        return ExitCode.done
+        return ExitCode.success
     }
 
     /// Calls a route; with `--json`, it also prints an error response.
@@ -72,14 +72,14 @@ public struct SupervisorCommands {
         case "load", "load status": return try self.load()
         case "dax":
             return try self.show(SupervisorAPI.daxUse, .init { $0.region = self.filter.region }) {
-                CacheView($0, $1, choice: command.choice).text
+                CacheView($0, $1, clusterOption: command.clusterOption).text
             }
         case "dax flush": return try self.flushCaches()
         case "route": return try self.route()
         case "route on", "route off": return try self.switchRoute()
         case "capacity": return try self.capacity()
         case "partition split", "partition merge":
-            return try ReshapeCommand(command: command, console: console, client: self.client).run()
+            return try RepartitionCommand(command: command, console: console, client: self.client).run()
         case "alarms": return try self.alarms()
         case "alarm route":
             return try AlarmsCommand(command: command, console: console, client: self.client)
@@ -92,11 +92,11 @@ public struct SupervisorCommands {
             return try TriggerCommand(command: command, console: console, cluster: cluster).run()
         case "node add", "node remove", "node replace", "cluster plan", "cluster apply",
             "cluster wait":
-            return try ChangeCommand(command: command, console: console, client: self.client).run()
+            return try MembershipChangeCommand(command: command, console: console, client: self.client).run()
         case "diff": return try self.diff()
         case "faults":
             return try self.show(SupervisorAPI.faults) {
-                FaultView($1, choice: command.choice).list($0.faults)
+                FaultView($1, clusterOption: command.clusterOption).list($0.faults)
             }
         case "fault random": return try NemesisCommand.run(command, console)
         case "pending": return try self.pending()
@@ -139,7 +139,7 @@ public struct SupervisorCommands {
     private func conflicts() throws(ClusterError) -> Int32 {
         if let id = self.command.positional(0) {
             return try self.show(SupervisorAPI.conflict, .init { $0.id = id }) {
-                ConflictView(style: $1).whole($0)
+                ConflictView(style: $1).details($0)
             }
         }
         let limit = self.command.value("--limit") ?? "50"
@@ -155,13 +155,13 @@ public struct SupervisorCommands {
         }
         let reply = try self.call(SupervisorAPI.conflicts, request)
         let causes = ConflictCauses(reply.value)
-        var json = reply.json.adding(CauseView.json(causes.causes))
+        var json = reply.json.adding(LossCauseView.json(causes.causes))
         json["conflicts"] = .array(Array(reply.json.list("conflicts").prefix(number)))
         json["notes"] = .array(causes.notes.map(JSONValue.string))
         let view = ConflictView(style: self.console.style)
         let text = view.list(reply.value, limit: number, table: table, causes)
         self.console.print(json, for: self.command, or: text)
-        return ExitCode.done
+        return ExitCode.success
     }
 
     private var filter: SupervisorAPI.TableFilter {
@@ -188,7 +188,7 @@ public struct SupervisorCommands {
         let reply = try self.client.call(SupervisorAPI.flushDax, self.filter)
         let text = CacheView.flushed(reply.value, self.console.style)
         self.console.print(reply.json, for: self.command, or: text)
-        return reply.value.unconfirmed.isEmpty ? ExitCode.done : ExitCode.failed
+        return reply.value.unconfirmed.isEmpty ? ExitCode.success : ExitCode.failed
     }
 
     private func capacity() throws(ClusterError) -> Int32 {
@@ -208,10 +208,10 @@ public struct SupervisorCommands {
         }
         let reply = try self.client.call(SupervisorAPI.rollShards, request)
         let lines = reply.value.rolled.map {
-            "\($0.region): \(Figures.count($0.shards, "shard")) closed and replaced\n"
+            "\($0.region): \(DisplayFormat.count($0.shards, "shard")) closed and replaced\n"
         }
         self.console.print(reply.json, for: self.command, or: lines.joined())
-        return ExitCode.done
+        return ExitCode.success
     }
 
     private func diff() throws(ClusterError) -> Int32 {
@@ -231,14 +231,14 @@ public struct SupervisorCommands {
         let view = ComparisonView(
             reply.value,
             style: self.console.style,
-            asked: (request.table.map { " \($0)" } ?? "") + among,
-            choice: self.command.choice
+            arguments: (request.table.map { " \($0)" } ?? "") + among,
+            clusterOption: self.command.clusterOption
         )
         self.console.print(reply.json, for: self.command, or: view.text)
         switch reply.value.result {
-        case .equal: return ExitCode.done
+        case .equal: return ExitCode.success
         case .different: return ExitCode.failed
-        case .undecided: return isVerify ? ExitCode.failed : ExitCode.undecided
+        case .undecided: return isVerify ? ExitCode.failed : ExitCode.inconclusive
         }
     }
 }

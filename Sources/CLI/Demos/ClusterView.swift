@@ -59,7 +59,7 @@ import TemporaryClusters
         let home = location?.regions.first?.partitions.first?.id
         var table = ReportTable(indent: 0)
         let names = ring.nodes.map { "node " + $0.name.dropFirst(ring.region.count + 1) }
-        table.row((["partition"] + names + ["writes/s", "key"]).map(TableCell.dim))
+        table.addRow((["partition"] + names + ["writes/s", "key"]).map(TableCell.dim))
         for partition in partitions {
             let roles = ring.nodes.map { node -> TableCell in
                 guard partition.nodes.contains(node.name) else { return .dim("·") }
@@ -68,7 +68,7 @@ import TemporaryClusters
             }
             let load = TableCell.number(partition.writeUnitsMin.map { "\($0)" } ?? "–")
             let marker = TableCell.warning(partition.id == home ? "◀ \(key)" : "")
-            table.row([.number("\(partition.place)")] + roles + [load, marker])
+            table.addRow([.number("\(partition.place)")] + roles + [load, marker])
         }
         return table.rendered(self.style).split(separator: "\n").map(String.init)
     }

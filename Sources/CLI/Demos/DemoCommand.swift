@@ -5,8 +5,8 @@ import Topology
 
 /// Implements `atoll demo`, which lists the demos or plays one.
 public enum DemoCommand {
-    public static let all = CommandSpec.all(
-        in: """
+    public static let all = CommandSpec.parse(
+        """
             demo: run a guided demo of multi-region behavior on a temporary cluster
             [DEMO]: the name of a demo (default: list them)
             --auto: advance at reading speed, without waiting for a key
@@ -19,14 +19,14 @@ public enum DemoCommand {
     public static func run(_ command: ParsedCommand, _ console: Console) throws -> Int32 {
         guard let name = command.positional(0) else {
             console.print(self.list(console.style))
-            return ExitCode.done
+            return ExitCode.success
         }
         guard let demo = Demo.all.first(where: { $0.name == name }) else {
             let names = Demo.all.map(\.name)
             let all = "; available: " + names.joined(separator: ", ")
             throw UsageError(
                 "there is no demo \(name)"
-                    + Suggestion.clause(for: name, among: names, otherwise: all),
+                    + Suggestion.suffix(for: name, among: names, otherwise: all),
                 hint: "\"atoll demo\" describes each one."
             )
         }
@@ -42,7 +42,7 @@ public enum DemoCommand {
         )
         let failure = try MainLoop.run { loop in await demoRun.run(on: loop) }
         if let failure { throw failure }
-        return ExitCode.done
+        return ExitCode.success
     }
 
     /// Returns whether the output is a terminal that can redraw lines.
@@ -62,7 +62,7 @@ public enum DemoCommand {
     private static func list(_ style: TextStyle) -> String {
         var table = ReportTable(indent: 2)
         for demo in Demo.all {
-            table.row([.plain(demo.name), .plain(demo.text("summary"))])
+            table.addRow([.plain(demo.name), .plain(demo.text("summary"))])
         }
         return "Demos of multi-region behavior. Each runs on its own temporary cluster:\n\n"
             + table.rendered(style)

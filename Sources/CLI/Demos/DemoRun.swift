@@ -23,7 +23,7 @@ struct DemoRun: Sendable {
                 waiter?.resume(returning: ending)
                 waiter = nil
             }
-            signals = Inheritance.stopSignals.compactMap { number in
+            signals = InheritedProcessState.stopSignals.compactMap { number in
                 try? loop.onSignal(number) { end(.interrupted) }
             }
             // The signal handlers must exist before any file or process does.

@@ -25,7 +25,7 @@ import EventLoop
             return await self.allowReading(text)
         }
         // A key that was pressed during the previous step must not start this one.
-        keyboard.forget()
+        keyboard.discardInput()
         screen.prompt("press a key …")
         while !keyboard.wasPressed { await self.loop.sleep(milliseconds: 20) }
         screen.removePrompt()

@@ -47,7 +47,7 @@ import Topology
         _ = try await runner.run(self.demo.file.list("setup"), in: &scope)
         self.scope = scope
         self.screen.removePrompt()
-        let nodes = Figures.count(cluster.state.nodes.count, "node")
+        let nodes = DisplayFormat.count(cluster.state.nodes.count, "node")
         self.screen.note("This demo runs on a real cluster of \(nodes) on this machine.")
         let view = ClusterView(
             demo: self.demo,

@@ -75,7 +75,7 @@ extension JSONValue {
         switch segment {
         case "count()": return .integer(self.members?.count ?? self.flattened.count)
         case "sum()": return .integer(self.flattened.reduce(0) { $0 + (Int($1.displayText) ?? 0) })
-        case "duration()": return .string(Figures.duration((self.uint64 ?? 0) * 1_000))
+        case "duration()": return .string(DisplayFormat.duration((self.uint64 ?? 0) * 1_000))
         case "words()":
             return .array(self.displayText.split(separator: " ").map { .string(String($0)) })
         default: break

@@ -1,23 +1,25 @@
 import CommandKit
 import Topology
 
-/// A cluster for Compose: a service a node, whose name is its host, and `atoll` attached to them.
+/// A Docker Compose deployment with one service per node and an `atoll` service that attaches to
+/// them.
 ///
-/// Every node's name has a hyphen, so none is `atoll`.
+/// A node's service name is its host name. Node names contain a hyphen, so none collides with
+/// `atoll`.
 struct ComposeManifest {
     private let source: TopologySource
     private let image: String
     private var topology: Topology { self.source.topology }
 
     init(_ source: TopologySource, image: String) throws(ClusterError) {
-        self.source = try source.placed(\.name)
+        self.source = try source.assigningHosts(\.name)
         self.image = image
     }
 
-    var manifest: Manifest {
+    var manifest: DeploymentFiles {
         let nodes = self.topology.nodes
         let text = """
-            \(Manifest.mark)
+            \(DeploymentFiles.header)
             #
             #   (umask 077; echo "ATOLL_HOSTS_KEY=$(openssl rand -hex 32)" > .env)
             #   docker compose up --wait
@@ -38,7 +40,7 @@ struct ComposeManifest {
                 ATOLL_HOSTS_KEY: ${ATOLL_HOSTS_KEY:?see the top of compose.yaml to create it}
 
             x-ready: &ready
-              test: [CMD, test, -e, \(Container.readyFile)]
+              test: [CMD, test, -e, \(ContainerLayout.readyFile)]
               interval: 2s
               start_period: 60s
 
@@ -50,8 +52,8 @@ struct ComposeManifest {
               atoll:
             \(nodes.lines { "  \($0.name):" })
             """
-        let topology = Manifest.File(name: Container.topologyName, bytes: self.source.bytes)
-        return Manifest(main: Manifest.File("compose.yaml", text), others: [topology])
+        let topology = DeploymentFiles.File(name: ContainerLayout.topologyName, bytes: self.source.bytes)
+        return DeploymentFiles(main: DeploymentFiles.File("compose.yaml", text), others: [topology])
     }
 
     private var attach: String {
@@ -59,7 +61,7 @@ struct ComposeManifest {
         return """
             atoll:
               <<: *every
-              command: \(Container.attach)
+              command: \(ContainerLayout.attach)
               \(self.volumes(of: "atoll"))
               healthcheck:
                 test: [CMD, bash, -c, ": </dev/tcp/127.0.0.1/\(self.topology.gatewayPort)"]
@@ -76,16 +78,17 @@ struct ComposeManifest {
         """
         \(node.name):
           <<: *every
-          command: [agent, \(Container.topology), --node, \(node.name), \
-        --data, \(Container.nodeData)]
+          command: [agent, \(ContainerLayout.topology), --node, \(node.name), \
+        --data, \(ContainerLayout.nodeData)]
           \(self.volumes(of: node.name))
           healthcheck: *ready
         """
     }
 
-    /// With `z`, SELinux lets all containers read the one file.
+    /// Returns a service's mounts; the `z` option lets containers share the topology file under
+    /// SELinux.
     private func volumes(of service: String) -> String {
-        "volumes: [\"\(service):\(Container.volume)\", "
-            + "\"./\(Container.topologyName):\(Container.topology):ro,z\"]"
+        "volumes: [\"\(service):\(ContainerLayout.volume)\", "
+            + "\"./\(ContainerLayout.topologyName):\(ContainerLayout.topology):ro,z\"]"
     }
 }

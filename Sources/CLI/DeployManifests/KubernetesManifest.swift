@@ -2,11 +2,12 @@ import CommandKit
 import Primitives
 import Topology
 
-/// A cluster for Kubernetes: a StatefulSet a region, and one whose pod attaches to them.
+/// A Kubernetes deployment with one StatefulSet per region and one whose pod attaches to them.
 ///
-/// It names no namespace, and its hosts are names within any.
+/// It specifies no namespace, and its host names resolve within any.
 struct KubernetesManifest {
-    /// A label of the pods is their set's name, a hyphen and ten digits of a hash, in 63 bytes.
+    /// The longest StatefulSet name that fits a 63-byte pod label with a hyphen and a ten-character
+    /// hash.
     private static let setBytesMax = 52
 
     private let source: TopologySource
@@ -24,17 +25,17 @@ struct KubernetesManifest {
             )
         }
         self.image = image
-        self.source = try source.placed { node in
+        self.source = try source.assigningHosts { node in
             let region = topology.region(node.region)
             return "\(name)-\(region.name)-\(node.id.index - region.nodes[0].index).\(name)-nodes"
         }
     }
 
-    var manifest: Manifest {
-        let regions = self.topology.regions.flatMap { [self.nodes(of: $0), self.budget(of: $0)] }
-        let parts = [self.configMap, self.names] + regions + [self.attach, self.endpoints]
+    var manifest: DeploymentFiles {
+        let regions = self.topology.regions.flatMap { [self.nodeStatefulSet(of: $0), self.disruptionBudget(of: $0)] }
+        let parts = [self.configMap, self.headlessService] + regions + [self.attach, self.endpoints]
         let text = """
-            \(Manifest.mark)
+            \(DeploymentFiles.header)
             #
             #   openssl rand -hex 32 |
             #     kubectl create secret generic \(self.name) --from-file=key=/dev/stdin
@@ -42,27 +43,28 @@ struct KubernetesManifest {
             #   kubectl exec \(self.name)-0 -- atoll status
             \(parts.lines { "---\n" + $0 })
             """
-        return Manifest(main: Manifest.File("kubernetes.yaml", text))
+        return DeploymentFiles(main: DeploymentFiles.File("kubernetes.yaml", text))
     }
 
     // MARK: Objects
 
-    /// Another topology makes other pods, and those that are not replaced yet keep theirs.
+    /// The ConfigMap's name, which changes with the topology so that pods keep the old one until
+    /// replaced.
     private var mapName: String { "\(self.name)-\(self.source.digest)" }
 
     private var configMap: String {
         """
-        \(self.head("v1", "ConfigMap", self.mapName))
+        \(self.objectHeader(apiVersion: "v1", kind: "ConfigMap", name: self.mapName))
         immutable: true
         data:
-          \(Container.topologyName): |
+          \(ContainerLayout.topologyName): |
         \(String(decoding: self.source.bytes, as: UTF8.self).indented(by: 4))
         """
     }
 
-    private var names: String {
+    private var headlessService: String {
         """
-        \(self.head("v1", "Service", self.name + "-nodes"))
+        \(self.objectHeader(apiVersion: "v1", kind: "Service", name: self.name + "-nodes"))
         spec:
           clusterIP: None
           # Nodes must find each other to become ready.
@@ -72,13 +74,13 @@ struct KubernetesManifest {
         """
     }
 
-    private func nodes(of region: Topology.Region) -> String {
+    private func nodeStatefulSet(of region: Topology.Region) -> String {
         let agents = self.topology.node(region.nodes[0]).agentPort
         let container = """
-            args: [agent, \(Container.topology), --host, $(POD_NAME).\(self.name)-nodes,
-              --data, \(Container.nodeData)]
+            args: [agent, \(ContainerLayout.topology), --host, $(POD_NAME).\(self.name)-nodes,
+              --data, \(ContainerLayout.nodeData)]
             readinessProbe:
-              exec: {command: [test, -e, \(Container.readyFile)]}
+              exec: {command: [test, -e, \(ContainerLayout.readyFile)]}
               periodSeconds: 2
               timeoutSeconds: 5
             # Probes the agent, so that a fault can keep the node down. Ports differ by pod.
@@ -97,9 +99,9 @@ struct KubernetesManifest {
         )
     }
 
-    private func budget(of region: Topology.Region) -> String {
+    private func disruptionBudget(of region: Topology.Region) -> String {
         """
-        \(self.head("policy/v1", "PodDisruptionBudget", "\(self.name)-\(region.name)"))
+        \(self.objectHeader(apiVersion: "policy/v1", kind: "PodDisruptionBudget", name: "\(self.name)-\(region.name)"))
         spec:
           maxUnavailable: 1
           selector:
@@ -115,12 +117,12 @@ struct KubernetesManifest {
             replicas: 1,
             labels: self.labels("attach"),
             container: """
-                args: \(Container.attach)
+                args: \(ContainerLayout.attach)
                 # The gateway listens before any node serves.
                 startupProbe:
                   exec:
                     command: [grep, -q, '"phase": *"ready"',
-                      \(Container.volume)/\(self.name)/cluster.json]
+                      \(ContainerLayout.volume)/\(self.name)/cluster.json]
                   periodSeconds: 2
                   timeoutSeconds: 5
                   failureThreshold: 60
@@ -133,7 +135,7 @@ struct KubernetesManifest {
 
     private var endpoints: String {
         """
-        \(self.head("v1", "Service", self.name))
+        \(self.objectHeader(apiVersion: "v1", kind: "Service", name: self.name))
         spec:
           selector:
         \(self.labels("attach").indented(by: 4))
@@ -143,9 +145,9 @@ struct KubernetesManifest {
         """
     }
 
-    // MARK: Their parts
+    // MARK: Object fragments
 
-    private func head(_ version: String, _ kind: String, _ name: String) -> String {
+    private func objectHeader(apiVersion version: String, kind: String, name: String) -> String {
         """
         apiVersion: \(version)
         kind: \(kind)
@@ -156,7 +158,7 @@ struct KubernetesManifest {
         """
     }
 
-    /// Names stand in quotes: to YAML a region `no` is false.
+    /// Returns the labels with names quoted, because YAML would read a region named `no` as false.
     private func labels(_ component: String? = nil, _ region: Topology.Region? = nil) -> String {
         let labels = [
             "app.kubernetes.io/name: atoll",
@@ -185,7 +187,7 @@ struct KubernetesManifest {
             \(labels.indented(by: 8))
             """
         return """
-            \(self.head("apps/v1", "StatefulSet", name))
+            \(self.objectHeader(apiVersion: "apps/v1", kind: "StatefulSet", name: name))
             spec:
               serviceName: "\(service)"
               replicas: \(replicas)
@@ -213,9 +215,9 @@ struct KubernetesManifest {
         enableServiceLinks: false
         securityContext:
           runAsNonRoot: true
-          runAsUser: \(Container.user)
-          runAsGroup: \(Container.user)
-          fsGroup: \(Container.user)
+          runAsUser: \(ContainerLayout.user)
+          runAsGroup: \(ContainerLayout.user)
+          fsGroup: \(ContainerLayout.user)
           fsGroupChangePolicy: OnRootMismatch
           seccompProfile: {type: RuntimeDefault}
         containers:
@@ -233,8 +235,8 @@ struct KubernetesManifest {
               readOnlyRootFilesystem: true
               capabilities: {drop: [ALL]}
             volumeMounts:
-              - {name: data, mountPath: \(Container.volume)}
-              - {name: topology, mountPath: \(Container.topologyFolder), readOnly: true}
+              - {name: data, mountPath: \(ContainerLayout.volume)}
+              - {name: topology, mountPath: \(ContainerLayout.topologyFolder), readOnly: true}
               - {name: tmp, mountPath: /tmp}
         volumes:
           - {name: topology, configMap: {name: "\(self.mapName)"}}

@@ -5,8 +5,8 @@ import Topology
 
 /// The command that writes what Kubernetes, Compose or systemd need to run a topology's nodes.
 public enum ManifestCommands {
-    public static let all = CommandSpec.all(
-        in: """
+    public static let all = CommandSpec.parse(
+        """
             topology export: generate Kubernetes, Compose or systemd files for a topology
             [TOPOLOGY]: a file, or a name (default three-regions)
             --kubernetes: one StatefulSet per region, and one for the endpoints
@@ -36,17 +36,17 @@ public enum ManifestCommands {
             case .compose: try ComposeManifest(source, image: image).manifest
             case .systemd: try SystemdManifest(source).manifest
             }
-        if kind != .systemd { self.warn(of: source.topology, for: kind, console) }
+        if kind != .systemd { self.warnOfLimitations(of: source.topology, for: kind, console) }
         if let folder = command.value("--output") {
             try self.write(manifest, into: folder, console)
         } else {
             console.print(manifest.main.text)
         }
-        return ExitCode.done
+        return ExitCode.success
     }
 
-    /// What runs in a container, and cannot be used from outside it.
-    private static func warn(of topology: Topology, for kind: Kind, _ console: Console) {
+    /// Warns about features that cannot be used from outside the container.
+    private static func warnOfLimitations(of topology: Topology, for kind: Kind, _ console: Console) {
         let warnings = [
             topology.regions.allSatisfy { $0.dax == nil }
                 ? nil : "DAX listens only inside the gateway's container",
@@ -73,7 +73,8 @@ public enum ManifestCommands {
         return kind
     }
 
-    /// Of such characters as mean nothing to YAML within quotes, nor to Compose.
+    /// Returns the image name, allowing only characters that are safe in quoted YAML and in
+    /// Compose.
     private static func image(of command: ParsedCommand, for kind: Kind) throws(UsageError)
         -> String
     {
@@ -81,7 +82,7 @@ public enum ManifestCommands {
         guard kind != .systemd else {
             throw UsageError("--systemd takes no --image", hint: "Its script copies the program.")
         }
-        guard (1...512).contains(image.utf8.count), PlainName.isPlain(image, marks: "._-/:@") else {
+        guard (1...512).contains(image.utf8.count), PlainName.isPlain(image, punctuation: "._-/:@") else {
             throw UsageError(
                 "--image is not a valid image name",
                 hint: "For example: --image registry.example.com/atoll:1"
@@ -90,17 +91,17 @@ public enum ManifestCommands {
         return image
     }
 
-    private static func write(_ manifest: Manifest, into folder: String, _ console: Console)
+    private static func write(_ manifest: DeploymentFiles, into folder: String, _ console: Console)
         throws(ClusterError)
     {
-        func head(of file: Manifest.File) -> [Substring] {
+        func head(of file: DeploymentFiles.File) -> [Substring] {
             let bytes = (try? Files.read("\(folder)/\(file.name)")) ?? []
             return String(decoding: bytes.prefix(1_000), as: UTF8.self).split(separator: "\n")
         }
-        // The topology beside `deploy` is its author's own text, and has no mark.
+        // The topology beside `deploy` is a verbatim copy, so it has no header line.
         for file in manifest.files
         where Files.exists("\(folder)/\(file.name)")
-            && !head(of: file).contains(where: { $0.hasPrefix(Manifest.markPrefix) })
+            && !head(of: file).contains(where: { $0.hasPrefix(DeploymentFiles.headerPrefix) })
             && !head(of: manifest.main).contains("topology=\(file.name)")
         {
             throw ClusterError(
@@ -113,7 +114,8 @@ public enum ManifestCommands {
             for file in manifest.files {
                 let path = "\(folder)/\(file.name)"
                 try Files.write(file.bytes, to: path)
-                // Whatever the umask: containers read them as another user, and none is secret.
+                // Ignore the umask: containers read these files as another user, and none is
+                // secret.
                 chmod(path, file.isScript ? 0o755 : 0o644)
                 console.print(path + "\n")
             }

@@ -1,17 +1,20 @@
 import CommandKit
 import Topology
 
-/// A cluster for systemd on the topology's own hosts: a unit, and a script that works over ssh.
+/// A systemd deployment on the topology's hosts: a unit file and a script that installs it over
+/// SSH.
 ///
-/// Names and hosts stand in the script without quotes: a topology has none that mean anything to
-/// a shell, or that could be taken for an option.
+/// The script leaves names and hosts unquoted, which is safe because a valid topology has none that
+/// contain shell syntax or look like options.
 struct SystemdManifest {
     private let source: TopologySource
     private var topology: Topology { self.source.topology }
 
-    /// Of the unit and of the folders, so that a host can have several clusters.
+    /// The name of the unit and its folders, which includes the cluster's so that a host can run
+    /// several.
     private var label: String { "atoll-" + self.topology.name }
-    /// The text is the user's, to which they attach; so the file's name must be the cluster's.
+    /// The topology's file name, which must be the cluster's name because the user's file is copied
+    /// unchanged.
     private var topologyName: String { self.topology.name + ".yaml" }
 
     init(_ source: TopologySource) throws(ClusterError) {
@@ -24,19 +27,19 @@ struct SystemdManifest {
         self.source = source
     }
 
-    var manifest: Manifest {
-        Manifest(
-            main: Manifest.File("deploy", self.head + "\n\n" + Self.verbs),
+    var manifest: DeploymentFiles {
+        DeploymentFiles(
+            main: DeploymentFiles.File("deploy", self.scriptHeader + "\n\n" + Self.scriptBody),
             others: [
-                Manifest.File(self.label + "@.service", self.unit),
-                Manifest.File(name: self.topologyName, bytes: self.source.bytes),
+                DeploymentFiles.File(self.label + "@.service", self.unit),
+                DeploymentFiles.File(name: self.topologyName, bytes: self.source.bytes),
             ]
         )
     }
 
     private var unit: String {
         """
-        \(Manifest.mark)
+        \(DeploymentFiles.header)
         [Unit]
         Description=Atoll node %i of \(self.topology.name)
         Wants=network-online.target
@@ -80,14 +83,14 @@ struct SystemdManifest {
         """
     }
 
-    private var head: String {
+    private var scriptHeader: String {
         let calls = self.topology.hostNames.lines { host in
             let nodes = self.topology.nodes.filter { $0.host == host }
             return "  visit \(host) " + nodes.map(\.name).joined(separator: " ")
         }
         return """
             #!/usr/bin/env bash
-            \(Manifest.mark)
+            \(DeploymentFiles.header)
             #
             #   export ATOLL_HOSTS_KEY=$(openssl rand -hex 32)   # once; keep it, to attach
             #   ./deploy install PROGRAM   copies that binary, the topology, the key and the unit,
@@ -107,7 +110,7 @@ struct SystemdManifest {
             """
     }
 
-    private static let verbs = #"""
+    private static let scriptBody = #"""
         # Runs commands, which have no single quotes, as root on the host.
         remote() {
           ssh -- "$host" "\$([ \$(id -u) = 0 ] || echo sudo -n) sh -ec 'umask 022; $1'"

@@ -6,8 +6,8 @@ public enum ExperimentCommands {
     /// The experiments that are found by a name.
     public static var names: [String] { ExperimentFiles.standard.names }
 
-    public static let all = CommandSpec.all(
-        in: """
+    public static let all = CommandSpec.parse(
+        """
             run: inject faults while a program runs, measure RPO and RTO, and give a verdict
             [EXPERIMENT]: a file, an AWS FIS template, or a built-in name \
             (with only a program or a probe: the busiest region goes silent)
@@ -73,7 +73,7 @@ public enum ExperimentCommands {
             return try ReportCommand(command: command, console: console, version: version).run()
         }
         if ExperimentList.isWanted(by: command) { return ExperimentList.run(command, console) }
-        return try DayCommand.run(command, console)
+        return try ScalingModelCommand.run(command, console)
             ?? RunCommand.run(command, console, version: version)
     }
 }

@@ -42,7 +42,7 @@ import UserText
 
     /// Explores the command, or repeats one finding.
     func run(replaying finding: Finding?) async -> Report {
-        for number in Inheritance.stopSignals {
+        for number in InheritedProcessState.stopSignals {
             _ = try? self.loop.onSignal(number) {
                 self.report.isInterrupted = true
                 for job in self.jobs { job.interrupt() }
@@ -184,7 +184,7 @@ import UserText
         guard let runner = found.runner else {
             return try self.useWholeCommand(found.rest ?? Run())
         }
-        let count = Figures.count(
+        let count = DisplayFormat.count(
             self.plan.unseenTestCount,
             self.options.runner.runsFiles ? "file" : "test"
         )
@@ -271,7 +271,7 @@ import UserText
     private func check(_ run: Run, of name: String) throws(ClusterError) {
         guard run.problem != nil else { return }
         let cause =
-            run.obstacle.map { [$0] }
+            run.blocker.map { [$0] }
             ?? (run.outcome == .hung ? ["It did not end."] : run.log.lastLines(20))
         throw ClusterError(
             (["\(name) fails without any fault"] + cause).joined(separator: "\n  "),
@@ -290,8 +290,8 @@ import UserText
             return .missed(reason: SuitePlan.flakyReason)
         }
         let (run, finding) = try await runner.attempt(trial)
-        if let obstacle = run.obstacle {
-            let reason = "because a table cannot be global: \(obstacle)"
+        if let blocker = run.blocker {
+            let reason = "because a table cannot be global: \(blocker)"
             self.report.skip(1, "trial", reason)
             return self.options.assumesGlobalTables ? .missed(reason: reason) : .impossible
         }

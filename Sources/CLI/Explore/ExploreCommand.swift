@@ -8,8 +8,8 @@ import UserText
 
 /// `atoll explore`: reruns the user's tests with faults aimed at one request at a time.
 public enum ExploreCommand {
-    public static let all = CommandSpec.all(
-        in: """
+    public static let all = CommandSpec.parse(
+        """
             explore: find bugs in your program by rerunning its tests with one fault at a time
             -- COMMAND …: the tests, such as pytest, npm test, go test, mvn test or rspec
             --scope SCOPE: single-region, multi-region or all (default)

@@ -6,10 +6,10 @@ import Primitives
 import SimCommands
 import Simulation
 
-/// `atoll replay`: a run that is over, on the page that shows a cluster live.
+/// `atoll replay`: plays back a finished run in the dashboard.
 public struct ReplayCommand {
-    public static let all = CommandSpec.all(
-        in: """
+    public static let all = CommandSpec.parse(
+        """
             replay: play back a finished run or a simulation seed in the dashboard
             [RUN]: such as lose-a-region, or lose-a-region-3 (default: the latest); with --seed: a \
             topology
@@ -36,76 +36,77 @@ public struct ReplayCommand {
 
     private func run() throws -> Int32 {
         switch try self.source() {
-        case .film(let film): return try self.show(film)
+        case .timeline(let timeline): return try self.show(timeline)
         case .simulation(let run) where self.command.has("--worker"):
-            ParentWatch.dieWithParent()
-            FilmWorker.serve(run, self.console)
-            return ExitCode.done
-        case .simulation(let run): return try self.show(self.film(of: run))
+            ParentMonitor.dieWithParent()
+            TimelineWorker.runWorker(run, self.console)
+            return ExitCode.success
+        case .simulation(let run): return try self.show(self.buildTimeline(of: run))
         }
     }
 
-    // MARK: What is shown
+    // MARK: Source
 
-    /// Words that only a simulation understands.
-    private static let words = [
+    /// The flags that select a simulation.
+    private static let simulationFlags = [
         "--seed", "--for", "--rate", "--reads", "--shape", "--faults", "--tables", "--requests",
         "--wild", "--splits", "--throttles", "--backups", "--caches", "--strong", "--denials",
         "--disassociations", "--targeted", "--situation", "--bug", "--check",
     ]
 
-    /// The run that `atoll sim` makes of the same words; nil when a kept run is meant.
-    private func seed() throws(UsageError) -> FilmedRun? {
-        guard Self.words.contains(where: self.command.has) else { return nil }
+    /// Returns the run that `atoll sim` makes from these arguments, or nil if they name a saved
+    /// run.
+    private func seedReplay() throws(UsageError) -> SimulationReplay? {
+        guard Self.simulationFlags.contains(where: self.command.has) else { return nil }
         let options = try SimOptions(self.command)
-        let scenario = Swarm.scenario(seed: options.first, options.given)
+        let scenario = ScenarioGenerator.scenario(seed: options.first, options.overrides)
         let title = "seed \(options.first)" + (options.bug.map { " with \($0.name)" } ?? "")
-        return FilmedRun(scenario, options.simulation, title: title)
+        return SimulationReplay(scenario, options.simulation, title: title)
     }
 
     private enum Source {
-        case film([UInt8])
-        case simulation(FilmedRun)
+        case timeline([UInt8])
+        case simulation(SimulationReplay)
     }
 
     private func source() throws -> Source {
-        if let seed = try self.seed() { return .simulation(seed) }
+        if let seed = try self.seedReplay() { return .simulation(seed) }
         let word = self.command.positional(0)
         if let word, word.hasSuffix(".json") {
-            return .simulation(FilmedRun(try KeptScenario.read(word), title: word))
+            return .simulation(SimulationReplay(try SavedScenario.read(word), title: word))
         }
-        let kept = try KeptRun.named(word)
-        if let film = try kept.film() { return .film(film) }
-        guard let simulation = try kept.simulation() else { throw kept.lackOfFilm }
+        let saved = try SavedExperimentRun.named(word)
+        if let timeline = try saved.timeline() { return .timeline(timeline) }
+        guard let simulation = try saved.simulation() else { throw saved.noTimelineError }
         return .simulation(simulation)
     }
 
-    private func film(of run: FilmedRun) -> [UInt8] {
-        let progress = RunProgress(self.console, isForPrograms: true)
-        let worker = FilmWorker(run: run, words: self.repeated)
-        return worker.film { progress.say("\(run.title): \($0)") }
+    private func buildTimeline(of run: SimulationReplay) -> [UInt8] {
+        let progress = RunProgress(self.console, isJSON: true)
+        let worker = TimelineWorker(run: run, arguments: self.workerArguments)
+        return worker.buildTimeline { progress.log("\(run.title): \($0)") }
     }
 
-    /// The words that make the same run.
-    private var repeated: [String] {
+    /// The arguments that reproduce the run.
+    private var workerArguments: [String] {
         self.command.positionals
             + self.command.options.filter { $0.name != "--output" }.flatMap { [$0.name, $0.value] }
     }
 
-    // MARK: Where
+    // MARK: Output
 
-    private func show(_ film: [UInt8]) throws(ClusterError) -> Int32 {
+    private func show(_ timeline: [UInt8]) throws(ClusterError) -> Int32 {
         guard let file = self.command.value("--output") else {
-            try ReplayServer.serve(film, self.console)
-            return ExitCode.done
+            try ReplayServer.serve(timeline, self.console)
+            return ExitCode.success
         }
         do throws(FileError) {
-            // Who makes pages of his own, and tests, want the film alone.
-            try Files.write(file.hasSuffix(".json") ? film : PageFiles.saved(film), to: file)
+            // Tests and custom viewers need the timeline without the dashboard.
+            try Files.write(file.hasSuffix(".json") ? timeline : DashboardAssets.standalonePage(timeline), to: file)
         } catch {
             throw ClusterError(error.description, hint: "Name another file: --output FILE")
         }
         self.console.print("saved  \(file)\n")
-        return ExitCode.done
+        return ExitCode.success
     }
 }

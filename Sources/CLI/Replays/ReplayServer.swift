@@ -5,17 +5,17 @@ import EventLoop
 import HTTP
 import SimCommands
 
-/// Shows one film on its page, until somebody ends it.
+/// Serves one timeline in the dashboard until the process is stopped.
 enum ReplayServer {
-    static func serve(_ film: [UInt8], _ console: Console) throws(ClusterError) {
+    static func serve(_ timeline: [UInt8], _ console: Console) throws(ClusterError) {
         let stop = StopSignals()
-        defer { stop.release() }
+        defer { stop.unblock() }
         try MainLoop.run { loop throws(ClusterError) in
             do throws(LoopError) {
-                let nonce = PageGuard().token
-                let server = try HTTPServer(loop, port: 0) { self.answer($0, film, nonce: nonce) }
+                let nonce = CrossOriginGuard().token
+                let server = try HTTPServer(loop, port: 0) { self.response(to: $0, timeline: timeline, nonce: nonce) }
                 console.print("dashboard  http://127.0.0.1:\(server.port)\n")
-                while !stop.haveCome { await loop.sleep(milliseconds: 100) }
+                while !stop.isPending { await loop.sleep(milliseconds: 100) }
                 server.close()
             } catch {
                 throw ClusterError(error.description, hint: "See ulimit -n.")
@@ -23,18 +23,18 @@ enum ReplayServer {
         }
     }
 
-    private static func answer(
-        _ request: ControlRequest,
-        _ film: [UInt8],
+    private static func response(
+        to request: ControlRequest,
+        timeline: [UInt8],
         nonce: String
-    ) -> ServerAnswer {
+    ) -> ServerResponse {
         switch request.path {
         case "/":
-            let page = PageFiles.replay(nonce: nonce)
+            let page = DashboardAssets.replayPage(nonce: nonce)
             return .file(page.html, .html, fields: page.headerLines)
-        case "/v1/film": return .file(film, .json)
+        case "/v1/film": return .file(timeline, .json)
         default:
-            if let file = PageFiles.file(at: request.path) { return .file(file.bytes, file.type) }
+            if let file = DashboardAssets.file(at: request.path) { return .file(file.bytes, file.type) }
             return .control(.error(404, "there is no \(request.path)"))
         }
     }

@@ -10,30 +10,30 @@ struct ReportClock {
     private let faults: [JSONValue]
 
     /// Fails for a run that was saved without the readings of the monotonic clock.
-    init?(_ report: JSONValue, _ film: JSONValue) {
-        guard let origin = report["originNs"]?.uint64, let start = film["startedAtNs"]?.uint64,
+    init?(_ report: JSONValue, _ timeline: JSONValue) {
+        guard let origin = report["originNs"]?.uint64, let start = timeline["startedAtNs"]?.uint64,
             start <= origin
         else { return nil }
         self.origin = (origin - start) / 1_000
         self.faults = report.list("faults")
     }
 
-    func align(_ film: inout JSONValue) {
-        film["origin"] = .integer(self.origin)
-        let bands = film.list("faults").map { band -> JSONValue in
+    func align(_ timeline: inout JSONValue) {
+        timeline["origin"] = .integer(self.origin)
+        let bands = timeline.list("faults").map { band -> JSONValue in
             var band = band
             if let from = self.time("from", of: band["id"]) { band["from"] = from }
             if let until = self.time("until", of: band["id"]) { band["to"] = until }
             return band
         }
-        let events = film.list("events").map { event -> JSONValue in
+        let events = timeline.list("events").map { event -> JSONValue in
             var event = event
             let edge = event["kind"] == "heal" ? "until" : "from"
             if let time = self.time(edge, of: event["fault"]) { event["at"] = time }
             return event
         }
-        film["faults"] = Self.sorted(bands, by: "from")
-        film["events"] = Self.sorted(events, by: "at")
+        timeline["faults"] = Self.sorted(bands, by: "from")
+        timeline["events"] = Self.sorted(events, by: "at")
     }
 
     /// Converts the start or end of one of the report's faults to a time on the timeline.

@@ -5,8 +5,8 @@ import UserText
 
 /// `atoll sql`: PartiQL by hand, from a file or from another program.
 public enum SQLCommand {
-    public static let all = CommandSpec.all(
-        in: """
+    public static let all = CommandSpec.parse(
+        """
             sql: query tables with PartiQL, in one region or in all
             [STATEMENT]: run it and exit (default: interactive prompt, or standard input)
             --region REGION: region to query (default: the first)
@@ -25,15 +25,15 @@ public enum SQLCommand {
     public static func run(_ command: ParsedCommand, _ console: Console) throws -> Int32 {
         // Commands run on the main thread, which belongs to the main actor.
         try MainActor.assumeIsolated {
-            try self.converse(command, console) ? ExitCode.done : ExitCode.failed
+            try self.runSession(command, console) ? ExitCode.success : ExitCode.failed
         }
     }
 
-    @MainActor private static func converse(
+    @MainActor private static func runSession(
         _ command: ParsedCommand,
         _ console: Console
     ) throws(ClusterError) -> Bool {
-        var steps = try self.steps(command)
+        var steps = try self.scriptReader(command)
         let cluster = try ClusterDirectory.running(named: command.value("--cluster"))
         let session = Session(cluster, region: cluster.regions.first?.name ?? "", console)
         session.isJSON = command.has("--json")
@@ -41,21 +41,21 @@ public enum SQLCommand {
             guard try session.switchRegion(to: name) == .done else { return false }
         }
         if let time = command.value("--watch") {
-            guard let question = try steps?.next(), try steps?.next() == nil else {
+            guard let query = try steps?.next(), try steps?.next() == nil else {
                 throw ClusterError(
                     "--watch requires exactly one query",
                     hint: "For example: atoll sql --watch 1s \"SELECT * FROM music\""
                 )
             }
-            return try session.repeating(question, every: time) == .done
+            return try session.watchQuery(query, every: time) == .done
         }
         if steps != nil { return try self.performAll(&steps!, session) }
-        try Prompt(session).converse()
+        try Prompt(session).runLoop()
         return true
     }
 
-    /// What is to be done; nil when somebody is there to say it.
-    private static func steps(_ command: ParsedCommand) throws(ClusterError) -> StepReader? {
+    /// Returns the statements to run, or nil for an interactive session.
+    private static func scriptReader(_ command: ParsedCommand) throws(ClusterError) -> SQLScriptReader? {
         guard command.has("--file") || !command.has("--encoding") else {
             throw ClusterError(
                 "--encoding requires --file",
@@ -69,30 +69,30 @@ public enum SQLCommand {
                     hint: "Nothing was run. Run them as separate commands."
                 )
             }
-            return StepReader(Array(statement.utf8))
+            return SQLScriptReader(Array(statement.utf8))
         }
         if let path = command.value("--file") {
-            return try StepReader(file: path, encoding: try command.encoding())
+            return try SQLScriptReader(file: path, encoding: try command.encoding())
         }
-        return isatty(STDIN_FILENO) == 0 ? StepReader([], rest: .standardInput) : nil
+        return isatty(STDIN_FILENO) == 0 ? SQLScriptReader([], rest: .standardInput) : nil
     }
 
-    /// Carries out one step after the other, up to the first that is refused.
+    /// Executes statements in order, stopping at the first failure.
     @MainActor private static func performAll(
-        _ steps: inout StepReader,
+        _ steps: inout SQLScriptReader,
         _ session: Session
     ) throws(ClusterError) -> Bool {
         var done = 0
         while let step = try steps.next() {
-            guard !Session.isFarewell(step) else { return true }
+            guard !Session.isQuit(step) else { return true }
             let outcome = try session.perform(step)
-            // What Ctrl-C has ended, such as a watch, ends all.
-            guard !Interrupt.hasCome else { return false }
+            // Ctrl-C during a statement or a watch ends the entire script.
+            guard !Interrupt.wasReceived else { return false }
             guard outcome != .done else {
                 done += 1
                 continue
             }
-            let name = ItemText.echo(step.trimmed.prefix { !$0.isNewline }.prefix(60))
+            let name = ItemText.replacingControls(step.trimmed.prefix { !$0.isNewline }.prefix(60))
             if done > 0 {
                 session.console.error(
                     "stopped at statement \(done + 1): \(name)",

@@ -9,7 +9,7 @@ import UserText
 
 /// `atoll audit` and `atoll policy suggest`: both read the trail.
 struct AuditCommand {
-    let house: House
+    let cluster: ClusterSecurityContext
     let command: ParsedCommand
     let console: Console
 
@@ -22,7 +22,7 @@ struct AuditCommand {
                 hint: "For example: --limit 200"
             )
         }
-        // As lines: a tree takes many times their room.
+        // Keep raw lines, because parsed trees use many times more memory.
         var lines: [ArraySlice<UInt8>] = []
         try self.forEachRecord { _, line in lines.append(line) }
         guard !isJSON else {
@@ -47,19 +47,20 @@ struct AuditCommand {
             let texts = [field("eventTime"), caller, field("awsRegion"), record.operation, tables]
             let cells = texts.map { TableCell.plain(Escape.terminal($0, max: 47)) }
             let failure = record.error.map(TableCell.bad)
-            table.row(cells + [failure ?? .good("ok")])
+            table.addRow(cells + [failure ?? .good("ok")])
         }
         let more =
             lines.count > last ? "the latest \(last) of \(lines.count); more: --limit N\n" : ""
         self.console.print(table.rendered(self.console.style) + more)
     }
 
-    func suggest() throws(ClusterError) {
-        var policy = LeastPolicy()
+    func suggestPolicy() throws(ClusterError) {
+        var policy = LeastPrivilegePolicy()
         var callers: Set<String> = []
         try self.forEachRecord { record, _ in
-            // What was refused counts: whoever starts without a policy is refused everything.
-            guard !record.isOfAtoll else { return }
+            // Include denied calls, because a principal that starts without a policy is denied
+            // everything.
+            guard !record.isInternal else { return }
             let before = policy.calls
             policy.add(record)
             if policy.calls > before { callers.insert(Escape.terminal(record.caller, max: .max)) }
@@ -67,7 +68,7 @@ struct AuditCommand {
         guard policy.calls > 0 else {
             throw ClusterError(
                 "the audit trail has no matching client calls",
-                hint: "List the calls: atoll audit\(self.command.choice)"
+                hint: "List the calls: atoll audit\(self.command.clusterOption)"
             )
         }
         self.console.print(policy.document)
@@ -78,51 +79,51 @@ struct AuditCommand {
                 hint: "To select one: --as PRINCIPAL"
             )
         }
-        if self.house.settings?.audit == .control {
+        if self.cluster.settings?.audit == .control {
             self.console.error(
                 "the audit trail does not record item-level calls",
-                hint: House.hint("audit: all")
+                hint: ClusterSecurityContext.hint("audit: all")
             )
         }
     }
 
-    /// Those that the options choose, the oldest first; tells what the trail lacks.
-    private func forEachRecord(_ take: (TrailRecord, ArraySlice<UInt8>) -> Void)
+    /// Visits the records that match the options, oldest first, and reports gaps in the trail.
+    private func forEachRecord(_ body: (TrailRecord, ArraySlice<UInt8>) -> Void)
         throws(ClusterError)
     {
-        let path = self.house.directory.auditFile
-        guard Files.exists(path) || self.house.settings?.audit != .off else {
-            throw ClusterError("this cluster keeps no audit trail", hint: House.hint("audit: all"))
+        let path = self.cluster.directory.auditFile
+        guard Files.exists(path) || self.cluster.settings?.audit != .off else {
+            throw ClusterError("this cluster keeps no audit trail", hint: ClusterSecurityContext.hint("audit: all"))
         }
-        let since = try self.since()
-        var spoilt = 0
-        for file in [path + ".1", path] where !Files.isGone(file) {
+        let since = try self.startTime()
+        var corrupted = 0
+        for file in [path + ".1", path] where !Files.isMissing(file) {
             guard let bytes = fileBytes(file) else {
                 throw ClusterError("cannot read \(file)", hint: "")
             }
-            // What stands behind the last line's end is being written.
+            // Skip a final line without a newline, which is still being written.
             for line in bytes[..<(bytes.lastIndex(of: 0x0A) ?? 0)].split(separator: 0x0A) {
                 guard let record = TrailRecord(line) else {
-                    spoilt += 1
+                    corrupted += 1
                     continue
                 }
-                if self.chooses(record, since: since) { take(record, line) }
+                if self.matchesFilters(record, since: since) { body(record, line) }
             }
         }
-        self.tellOfGaps(spoilt: spoilt)
+        self.reportGaps(corrupted: corrupted)
     }
 
-    private func chooses(_ record: TrailRecord, since: String) -> Bool {
+    private func matchesFilters(_ record: TrailRecord, since: String) -> Bool {
         let command = self.command
         return record.json["eventTime"]?.string ?? "" >= since
-            && command.value("--as").map(record.isOf) ?? true
+            && command.value("--as").map(record.matchesCaller) ?? true
             && command.value("--table").map(record.tables.contains) ?? true
             && command.value("--operation").map { $0 == record.operation } ?? true
             && (record.error != nil || !command.has("--errors"))
     }
 
-    /// As records have their time, which compares as text.
-    private func since() throws(ClusterError) -> String {
+    /// Returns the `--since` time in the records' format, which can be compared as a string.
+    private func startTime() throws(ClusterError) -> String {
         guard let text = self.command.value("--since") else { return "" }
         guard let span = try? Quantity.duration(text) else {
             throw ClusterError(
@@ -131,16 +132,16 @@ struct AuditCommand {
             )
         }
         let now = TimeText.now
-        return String(Timestamp.label(WallTime(nanoseconds: now - min(now, span))).dropLast(4))
+        return String(TimestampFormat.label(WallTime(nanoseconds: now - min(now, span))).dropLast(4))
     }
 
-    private func tellOfGaps(spoilt: Int) {
-        let path = self.house.directory.auditFile
-        if spoilt > 0 { self.console.error("skipped invalid records in \(path): \(spoilt)") }
+    private func reportGaps(corrupted: Int) {
+        let path = self.cluster.directory.auditFile
+        if corrupted > 0 { self.console.error("skipped invalid records in \(path): \(corrupted)") }
         if Files.exists(path + ".1") {
             self.console.error("the trail keeps its latest 64 to 128 MB: earlier calls may be gone")
         }
-        guard let trail = (try? self.house.knock())?.trail else { return }
+        guard let trail = (try? self.cluster.reloadAuthentication())?.trail else { return }
         if trail.lost > 0 {
             self.console.error("up to \(trail.lost) calls are missing: \(trail.failure ?? "")")
         }

@@ -4,29 +4,30 @@ import JSON
 import Topology
 import UserText
 
-/// `atoll policy explain`: the gateway judges, with the keys and the tables that it knows.
+/// The `atoll policy explain` command, which has the gateway evaluate a request with its keys and
+/// tables.
 struct ExplainCommand {
-    let house: House
+    let cluster: ClusterSecurityContext
     let command: ParsedCommand
     let console: Console
 
     func run() throws(ClusterError) -> Int32 {
-        let (told, json) = try self.house.call(GatewayAPI.explain, try self.question())
-        self.console.print(json, for: self.command, or: self.text(told))
-        if self.house.settings?.policies == .ignored {
+        let (explanation, json) = try self.cluster.call(GatewayAPI.explain, try self.makeRequest())
+        self.console.print(json, for: self.command, or: self.text(explanation))
+        if self.cluster.settings?.policies == .ignored {
             self.console.error(
                 "this cluster enforces no policies",
-                hint: House.hint("policies: enforced")
+                hint: ClusterSecurityContext.hint("policies: enforced")
             )
         }
-        if told.isInconclusive { return ExitCode.undecided }
-        return told.allowed ? ExitCode.done : ExitCode.failed
+        if explanation.isInconclusive { return ExitCode.inconclusive }
+        return explanation.allowed ? ExitCode.success : ExitCode.failed
     }
 
-    private func question() throws(ClusterError) -> GatewayAPI.AuthRequest {
-        var question = GatewayAPI.AuthRequest { $0.ask = "explain" }
+    private func makeRequest() throws(ClusterError) -> GatewayAPI.AuthRequest {
+        var query = GatewayAPI.AuthRequest { $0.ask = "explain" }
         let (operation, name) = (self.command.positional(0), self.command.value("--as"))
-        guard operation != nil || name != nil else { return question }
+        guard operation != nil || name != nil else { return query }
         guard let operation, let name else {
             throw ClusterError(
                 "simulating a request requires an operation and --as",
@@ -34,65 +35,65 @@ struct ExplainCommand {
                     #"For example: atoll policy explain Scan '{"TableName": "orders"}' --as alice"#
             )
         }
-        (question.as, question.operation) = (name, operation)
-        question.region = self.command.value("--region")
-        guard let request = self.command.positional(1) else { return question }
+        (query.as, query.operation) = (name, operation)
+        query.region = self.command.value("--region")
+        guard let request = self.command.positional(1) else { return query }
         guard request.hasPrefix("{") else {
             let limit = InputLimit("a request", mebibytes: 8)
-            question.request = try TextFile.readJSON(request, limit: limit)
-            return question
+            query.request = try TextFile.readJSON(request, limit: limit)
+            return query
         }
         do throws(InputError) {
-            question.request = try TextFile(name: "request", utf8: Array(request.utf8)).json()
+            query.request = try TextFile(name: "request", utf8: Array(request.utf8)).json()
         } catch {
             throw ClusterError(
                 error.description,
                 hint: "Use the request format of the DynamoDB API."
             )
         }
-        return question
+        return query
     }
 
-    private func text(_ told: GatewayAPI.Explanation) -> String {
+    private func text(_ explanation: GatewayAPI.Explanation) -> String {
         let style = self.console.style
         let verdict =
-            told.isInconclusive
+            explanation.isInconclusive
             ? style.yellow("inconclusive")
-            : told.allowed ? style.green("allowed") : style.red("denied")
+            : explanation.allowed ? style.green("allowed") : style.red("denied")
         var lines = [
-            "\(verdict): \(line(told.operation)) in \(line(told.region)) by "
-                + line(told.principal)
+            "\(verdict): \(escapedLine(explanation.operation)) in \(escapedLine(explanation.region)) by "
+                + escapedLine(explanation.principal)
         ]
-        for table in told.missingTables ?? [] {
+        for table in explanation.missingTables ?? [] {
             lines += [
-                "", "  there is no table \(line(table)) in \(line(told.region))",
+                "", "  there is no table \(escapedLine(table)) in \(escapedLine(explanation.region))",
                 "    Its key, tags and resource policy are unknown, and can change the result.",
                 "    Create the table, then explain the request again.",
             ]
         }
-        let needs = told.isInconclusive ? [] : told.needs
-        // Of a transaction's hundred members those matter that are refused.
-        let refused = needs.filter { !$0.allowed }
-        let shown = refused.isEmpty ? needs : refused
-        for need in shown.prefix(Self.needsMax) { lines += [""] + self.lines(of: need) }
-        if shown.count > Self.needsMax {
-            lines += ["", "and \(shown.count - Self.needsMax) more; all: --json"]
+        let needs = explanation.isInconclusive ? [] : explanation.needs
+        // A transaction can have 100 members, so show only the denied ones if there are any.
+        let rejected = needs.filter { !$0.allowed }
+        let shown = rejected.isEmpty ? needs : rejected
+        for need in shown.prefix(Self.permissionsMax) { lines += [""] + self.lines(of: need) }
+        if shown.count > Self.permissionsMax {
+            lines += ["", "and \(shown.count - Self.permissionsMax) more; all: --json"]
         }
-        if refused.isEmpty, let refusal = told.refusal {
-            lines += ["", "but: " + line(refusal)]
+        if rejected.isEmpty, let rejection = explanation.refusal {
+            lines += ["", "but: " + escapedLine(rejection)]
         }
         return lines.joined(separator: "\n") + "\n"
     }
 
-    private static let needsMax = 8
+    private static let permissionsMax = 8
 
     private func lines(of need: GatewayAPI.Explanation.Need) -> [String] {
         let style = self.console.style
-        var lines = ["  \(style.bold(line(need.action))) on \(line(need.resource))"]
+        var lines = ["  \(style.bold(escapedLine(need.action))) on \(escapedLine(need.resource))"]
         for key in need.keys.members ?? [] {
             let values = (key.value.array ?? []).compactMap(\.string).joined(separator: ", ")
             lines.append(
-                style.dim("    \(line(key.name)) = \(Escape.terminal(values, max: 200))")
+                style.dim("    \(escapedLine(key.name)) = \(Escape.terminal(values, max: 200))")
             )
         }
         let isAllowed = need.allowed
@@ -109,23 +110,23 @@ struct ExplainCommand {
             lines.append("    \(style.green("allowed")): the root user needs no policy")
         } else {
             lines.append(
-                "    \(style.red("not allowed")) by any \(line(need.nothingAllowsIn)) policy"
+                "    \(style.red("not allowed")) by any \(escapedLine(need.nothingAllowsIn)) policy"
             )
         }
         return lines
             + need.statements.map { statement in
-                let mark = statement.applies == true ? "applies" : "does not apply"
+                let verdict = statement.applies == true ? "applies" : "does not apply"
                 return
-                    "      \(line(statement.effect)) \(Self.name(statement)) \(mark): "
-                    + line(statement.reason)
+                    "      \(escapedLine(statement.effect)) \(Self.name(statement)) \(verdict): "
+                    + escapedLine(statement.reason)
             }
     }
 
     /// `identity policy own-items, Statement[0] (OwnItems)`.
     private static func name(_ statement: GatewayAPI.Explanation.Statement) -> String {
-        let type = line(statement.type)
-        let policy = ["resource", "boundary"].contains(type) ? "" : " " + line(statement.policy)
-        let sid = statement.sid.map { " (\(line($0)))" } ?? ""
+        let type = escapedLine(statement.type)
+        let policy = ["resource", "boundary"].contains(type) ? "" : " " + escapedLine(statement.policy)
+        let sid = statement.sid.map { " (\(escapedLine($0)))" } ?? ""
         return "\(type) policy\(policy), Statement[\(statement.statement)]\(sid)"
     }
 }
@@ -135,4 +136,4 @@ extension GatewayAPI.Explanation {
     fileprivate var isInconclusive: Bool { self.missingTables != nil && self.refusal == nil }
 }
 
-private func line(_ text: String?) -> String { Escape.terminal(text ?? "", max: .max) }
+private func escapedLine(_ text: String?) -> String { Escape.terminal(text ?? "", max: .max) }

@@ -4,35 +4,34 @@ import Glibc
 import JSON
 import UserText
 
-/// A cluster's file of keys: changed whole or not at all, by one command at a time, and only into
-/// something that the gateway can read.
+/// A cluster's key file, which is updated atomically, under a lock and only to valid contents.
 struct KeyStore {
     static let limit = InputLimit("a keys file", mebibytes: Keyring.bytesMax >> 20)
 
     let path: String
 
     func read() throws(ClusterError) -> JSONValue {
-        Files.isGone(self.path) ? [:] : try TextFile.readJSON(self.path, limit: Self.limit)
+        Files.isMissing(self.path) ? [:] : try TextFile.readJSON(self.path, limit: Self.limit)
     }
 
     static func keyring(of json: JSONValue, hint: String = "") throws(ClusterError) -> Keyring {
-        do throws(KeyringFault) {
+        do throws(KeyringError) {
             return try Keyring(json)
         } catch {
             throw ClusterError(error.message, hint: hint)
         }
     }
 
-    /// With `anew` what the file has does not matter, as when it is spoilt.
+    /// Edits the file; `discardingExisting` ignores its current contents, which may be corrupt.
     @discardableResult
-    func change(
-        anew: Bool = false,
+    func update(
+        discardingExisting: Bool = false,
         _ edit: (inout JSONValue) throws(ClusterError) -> Void
     ) throws(ClusterError) -> Keyring {
         let lock = open(self.path + ".lock", O_RDWR | O_CREAT | O_CLOEXEC, 0o600)
         guard lock >= 0, flock(lock, LOCK_EX) == 0 else { throw self.failure }
         defer { close(lock) }
-        let before = anew ? .null : try self.read()
+        let before = discardingExisting ? .null : try self.read()
         var json = before
         try edit(&json)
         let keyring = try Self.keyring(of: json, hint: "Nothing was changed.")
@@ -48,7 +47,7 @@ struct KeyStore {
         return keyring
     }
 
-    /// No other user can read it at any moment.
+    /// Replaces the file without ever making it readable by other users.
     private func write(_ bytes: [UInt8]) throws(ClusterError) {
         let temporary = self.path + ".new"
         unlink(temporary)

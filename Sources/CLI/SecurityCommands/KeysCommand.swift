@@ -10,16 +10,16 @@ import UserText
 
 /// `atoll keys …`.
 struct KeysCommand {
-    let house: House
+    let cluster: ClusterSecurityContext
     let command: ParsedCommand
     let console: Console
 
-    /// Beyond that those that end first are forgotten.
+    /// The maximum number of sessions, beyond which those that expire first are dropped.
     private static let sessionsMax = 1_000
-    /// For so many seconds a client is told that its session has expired; then that it is unknown.
+    /// The number of seconds for which a session is reported as expired before it becomes unknown.
     private static let expiredKeptFor: UInt64 = 86_400
 
-    private var store: KeyStore { KeyStore(path: self.house.directory.keysFile) }
+    private var store: KeyStore { KeyStore(path: self.cluster.directory.keysFile) }
     private var now: UInt64 { TimeText.now / 1_000_000_000 }
 
     func list() throws(ClusterError) {
@@ -28,7 +28,7 @@ struct KeysCommand {
             hint: "Fix \(self.store.path). A running gateway keeps using the keys that it last "
                 + "loaded."
         )
-        try self.tellGateway()
+        try self.reloadGatewayKeys()
         let rows =
             keyring.keys.map { Self.row($0.identity, $0) } + keyring.roles.map { Self.row($0, nil) }
         guard !self.command.has("--json") else {
@@ -40,16 +40,16 @@ struct KeysCommand {
         for row in rows {
             let expiry = row["expires"]?.uint64.map { seconds -> TableCell in
                 seconds <= self.now
-                    ? .bad("expired") : .plain(TimeText.moment(seconds * 1_000_000_000))
+                    ? .bad("expired") : .plain(TimeText.localTime(seconds * 1_000_000_000))
             }
             let cells = ["name", "kind", "key"].map { TableCell.plain(row[$0]?.string ?? "") }
             let policies = row.texts("policies").joined(separator: ", ")
-            table.row(cells + [.plain(policies), expiry ?? .plain("")])
+            table.addRow(cells + [.plain(policies), expiry ?? .plain("")])
         }
         self.console.print(
             rows.isEmpty
                 ? "No keys yet. Create the root key: eval \"$(atoll key "
-                    + "env\(self.command.choice))\"\n"
+                    + "env\(self.command.clusterOption))\"\n"
                 : table.rendered(self.console.style)
                     + self.console.style.dim("in \(self.store.path)") + "\n"
         )
@@ -85,18 +85,18 @@ struct KeysCommand {
         }
         var isNew = true
         var dropped: [String] = []
-        try self.store.change { file in
+        try self.store.update { file in
             var members = file[group] ?? [:]
             isNew = members[name] == nil
             dropped = ["boundary", "account", "tags", "context"].filter {
                 members[name]?[$0] != nil && grants[$0] == nil
             }
-            var key = isRole ? [:] : NewKey.json("AKIA")
+            var key = isRole ? [:] : AccessKeyGenerator.json("AKIA")
             for part in ["key", "secret"] { key[part] = members[name]?[part] ?? key[part] }
             members[name] = key.adding(grants)
             file[group] = members
         }
-        try self.tellGateway()
+        try self.reloadGatewayKeys()
         if !dropped.isEmpty {
             self.console.error(
                 "removed from \(name), because this command did not specify them: "
@@ -108,33 +108,34 @@ struct KeysCommand {
             "\(isNew ? "created" : "updated") the \(isRole ? "role" : "user") \(name), with "
                 + "\(count == 0 ? "no policy" : count == 1 ? "1 policy" : "\(count) policies")\n  "
                 + "act as \(name): eval \"$(atoll key env \(Escape.shell(name))"
-                + "\(self.command.choice))\"\n"
+                + "\(self.command.clusterOption))\"\n"
         )
     }
 
     func remove(_ name: String) throws(ClusterError) {
-        try self.store.change { (file) throws(ClusterError) in
+        try self.store.update { (file) throws(ClusterError) in
             let before = file
             if name == Keyring.root { file["root"] = nil }
             file["users"]?[name] = nil
             file["roles"]?[name] = nil
-            guard file != before else { throw self.nobody(name) }
+            guard file != before else { throw self.unknownPrincipalError(name) }
             file["sessions"] = .array(file.list("sessions").filter { $0["role"]?.string != name })
         }
-        try self.tellGateway()
+        try self.reloadGatewayKeys()
         self.console.print("removed \(name == Keyring.root ? "the root key" : name)\n")
     }
 
     func rotate() throws(ClusterError) {
-        guard self.house.settings?.atRest == .encrypted else {
+        guard self.cluster.settings?.atRest == .encrypted else {
             throw ClusterError(
                 "encryption at rest is not enabled",
-                hint: House.hint("at-rest: encrypted") + " --fresh, which empties all tables"
+                hint: ClusterSecurityContext.hint("at-rest: encrypted") + " --fresh, which empties all tables"
             )
         }
-        let path = self.house.directory.storageKeys
+        let path = self.cluster.directory.storageKeys
         do throws(KeyError) {
-            // A file that is gone must not be begun anew: it would open none of the data.
+            // Never recreate a missing key file, because a new one could not decrypt the existing
+            // data.
             _ = try Keychain(path: path)
             try Keychain.addKey(to: path)
             let id = String(try Keychain(path: path).current.id, radix: 16)
@@ -149,11 +150,11 @@ struct KeysCommand {
 
     func load(_ path: String) throws(ClusterError) {
         let json = try TextFile.readJSON(path, limit: KeyStore.limit)
-        let keyring = try self.store.change(anew: true) { $0 = json }
-        try self.tellGateway()
+        let keyring = try self.store.update(discardingExisting: true) { $0 = json }
+        try self.reloadGatewayKeys()
         self.console.print(
             "keys: \(keyring.keys.count), roles: \(keyring.roles.count); "
-                + "see them: atoll keys\(self.command.choice)\n"
+                + "see them: atoll keys\(self.command.clusterOption)\n"
         )
     }
 
@@ -162,19 +163,19 @@ struct KeysCommand {
     func printCredentials(of named: String?) throws(ClusterError) {
         let name = named ?? Keyring.root
         var id: JSONValue?
-        let keyring = try self.store.change { (file) throws(ClusterError) in
+        let keyring = try self.store.update { (file) throws(ClusterError) in
             guard file["roles"]?[name] == nil else {
                 let session = try self.newSession(of: name)
-                file["sessions"] = .array(self.kept(file.list("sessions")) + [session])
+                file["sessions"] = .array(self.retainedSessions(file.list("sessions")) + [session])
                 id = session["key"]
                 return
             }
-            if name == Keyring.root { file["root"] = file["root"] ?? NewKey.json("AKIA") }
+            if name == Keyring.root { file["root"] = file["root"] ?? AccessKeyGenerator.json("AKIA") }
             id = (name == Keyring.root ? file["root"] : file["users"]?[name])?["key"]
-            let ofRoles = ["--session", "--for", "--policy", "--context"].first(
+            let roleOption = ["--session", "--for", "--policy", "--context"].first(
                 where: self.command.has
             )
-            if let option = ofRoles, id != nil {
+            if let option = roleOption, id != nil {
                 throw ClusterError(
                     "\(option) applies to role sessions, and \(name) is not a role",
                     hint: "Create one: atoll key add NAME --role --policy FILE"
@@ -182,9 +183,9 @@ struct KeysCommand {
             }
         }
         guard let key = keyring.keys.first(where: { $0.id == id?.string }) else {
-            throw self.nobody(name)
+            throw self.unknownPrincipalError(name)
         }
-        try self.tellGateway()
+        try self.reloadGatewayKeys()
         guard !self.command.has("--json") else { return self.console.print(Self.json(key)) }
         self.console.printVerbatim(
             "export AWS_ACCESS_KEY_ID=\(Escape.shell(key.id))\n"
@@ -199,7 +200,7 @@ struct KeysCommand {
             "Version": 1, "AccessKeyId": .string(key.id), "SecretAccessKey": .string(key.secret),
         ]
         json["SessionToken"] = key.token.map { .string($0) }
-        json["Expiration"] = key.expiresAt.map { .string(Timestamp.label($0).dropLast(4) + "Z") }
+        json["Expiration"] = key.expiresAt.map { .string(TimestampFormat.label($0).dropLast(4) + "Z") }
         return json
     }
 
@@ -213,16 +214,16 @@ struct KeysCommand {
         }
         let name = self.command.value("--session") ?? Keyring.sessionName
         var session = (["role": .string(role), "name": .string(name)] as JSONValue).adding(
-            NewKey.json("ASIA")
+            AccessKeyGenerator.json("ASIA")
         )
-        session["token"] = .string(NewKey.random(64))
+        session["token"] = .string(AccessKeyGenerator.random(64))
         session["expires"] = .integer(self.now + span / 1_000_000_000)
         session["context"] = try self.pairs("--context")
         if self.command.has("--policy") { session["policies"] = try self.policies() }
         return session
     }
 
-    private func kept(_ sessions: [JSONValue]) -> [JSONValue] {
+    private func retainedSessions(_ sessions: [JSONValue]) -> [JSONValue] {
         func end(_ session: JSONValue) -> UInt64 { session["expires"]?.uint64 ?? 0 }
         return sessions.filter { end($0) > self.now - Self.expiredKeptFor }
             .sorted { end($0) < end($1) }.suffix(Self.sessionsMax - 1)
@@ -230,7 +231,7 @@ struct KeysCommand {
 
     // MARK: Options
 
-    /// Each is named by its file.
+    /// Reads the `--policy` files, naming each policy after its file.
     private func policies() throws(ClusterError) -> JSONValue {
         var policies = JSONValue.object([])
         for path in self.command.values("--policy") {
@@ -259,29 +260,29 @@ struct KeysCommand {
         return self.command.has(option) ? pairs : nil
     }
 
-    /// When it returns, the file is in force; says so where nothing goes by it.
-    private func tellGateway() throws(ClusterError) {
-        if let fault = try self.house.knock()?.keysFault {
-            throw ClusterError("the gateway rejected \(self.store.path): \(fault)", hint: "")
+    /// Makes the gateway apply the key file, and warns if the cluster does not enforce it.
+    private func reloadGatewayKeys() throws(ClusterError) {
+        if let reason = try self.cluster.reloadAuthentication()?.keysFault {
+            throw ClusterError("the gateway rejected \(self.store.path): \(reason)", hint: "")
         }
-        guard let settings = self.house.settings else { return }
+        guard let settings = self.cluster.settings else { return }
         if settings.signatures == .ignored {
             self.console.error(
                 "this cluster checks no signatures: any key is accepted",
-                hint: House.hint("policies: enforced")
+                hint: ClusterSecurityContext.hint("policies: enforced")
             )
         } else if settings.policies == .ignored, self.command.has("--policy") {
             self.console.error(
                 "this cluster enforces no policies: every valid key has full access",
-                hint: House.hint("policies: enforced")
+                hint: ClusterSecurityContext.hint("policies: enforced")
             )
         }
     }
 
-    private func nobody(_ name: String) -> ClusterError {
+    private func unknownPrincipalError(_ name: String) -> ClusterError {
         ClusterError(
             "there is no user or role \(Escape.terminal(name))",
-            hint: "List them: atoll keys\(self.command.choice)"
+            hint: "List them: atoll keys\(self.command.clusterOption)"
         )
     }
 }

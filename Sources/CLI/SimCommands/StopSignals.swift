@@ -1,28 +1,28 @@
 import CommandKit
 import Glibc
 
-/// Holds back the signals that ask a process to end, so that it can finish what it is at.
+/// Blocks termination signals, so that a process can finish its current work.
 public struct StopSignals: Sendable {
     private var signals = sigset_t()
 
-    /// From now on they wait.
+    /// Starts blocking the signals.
     public init() {
         sigemptyset(&self.signals)
-        for number in Inheritance.stopSignals { sigaddset(&self.signals, number) }
+        for number in InheritedProcessState.stopSignals { sigaddset(&self.signals, number) }
         sigprocmask(SIG_BLOCK, &self.signals, nil)
     }
 
-    /// Whether one has come.
-    public var haveCome: Bool {
+    /// Whether a termination signal has arrived.
+    public var isPending: Bool {
         var pending = sigset_t()
         sigpending(&pending)
-        return Inheritance.stopSignals.contains { sigismember(&pending, $0) == 1 }
+        return InheritedProcessState.stopSignals.contains { sigismember(&pending, $0) == 1 }
     }
 
-    /// The one that has come is forgotten; the next ends the process at once.
-    public func release() {
+    /// Discards pending signals and unblocks them, so that the next one ends the process.
+    public func unblock() {
         var signals = self.signals
-        while self.haveCome {
+        while self.isPending {
             var number: Int32 = 0
             sigwait(&signals, &number)
         }

@@ -3,7 +3,7 @@ import CommandKit
 extension ClusterError {
     init(file error: FileError) { self.init(error.description, hint: "") }
 
-    static func foreign(_ name: String) -> ClusterError {
+    static func notASnapshot(_ name: String) -> ClusterError {
         ClusterError(
             "\(name) is not an Atoll snapshot, or its header is damaged",
             hint: "Create a snapshot with: atoll snapshot save FILE"
@@ -25,8 +25,8 @@ extension ClusterError {
     }
 }
 
-/// Does work on files, and tells its failure as commands do.
-func attempt<Value>(_ work: () throws -> Value) throws(ClusterError) -> Value {
+/// Runs file operations, converting any failure to a command error.
+func withClusterError<Value>(_ work: () throws -> Value) throws(ClusterError) -> Value {
     do {
         return try work()
     } catch let error as ClusterError {

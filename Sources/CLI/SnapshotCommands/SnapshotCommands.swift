@@ -7,7 +7,7 @@ import JSON
 import Topology
 import UserText
 
-/// `atoll snapshot …`, and what `atoll up --snapshot` does before it is a start like any other.
+/// The `atoll snapshot` commands, and the preparation for `atoll up --snapshot`.
 public struct SnapshotCommands {
     private let command: ParsedCommand
     private let console: Console
@@ -15,13 +15,13 @@ public struct SnapshotCommands {
     private let store = SnapshotStore()
     private let began = readClock(CLOCK_MONOTONIC)
 
-    /// The supervisor gives up earlier, unless it hangs.
-    private static let patience: UInt64 = 600_000_000_000
-    /// Packing less is over before anybody wonders.
+    /// The timeout for supervisor requests, which is reached only if the supervisor hangs.
+    private static let timeout: UInt64 = 600_000_000_000
+    /// The size up to which packing and unpacking are too fast to need a progress message.
     private static let quietBytesMax = 200_000_000
 
-    public static let all = CommandSpec.all(
-        in: """
+    public static let all = CommandSpec.parse(
+        """
             snapshots: list named snapshots
             ~ snapshot list
             \(CommonOptions.json)
@@ -57,29 +57,30 @@ public struct SnapshotCommands {
         case "delete": try commands.delete(command.positionals[0])
         default: try commands.list()
         }
-        return ExitCode.done
+        return ExitCode.success
     }
 
-    /// The command that is left to do once the snapshot that it begins with, if any, is in place.
+    /// Installs the snapshot that `--snapshot` names, if any, and returns the start command to run
+    /// next.
     public static func prepare(
         _ command: ParsedCommand,
         _ console: Console,
         _ reader: DataReader
     ) throws(ClusterError) -> ParsedCommand {
-        guard let word = command.value("--snapshot"), !command.has("--attach") else {
+        guard let snapshot = command.value("--snapshot"), !command.has("--attach") else {
             return command
         }
         return try SnapshotCommands(command: command, console: console, reader: reader)
-            .prepareStart(from: word)
+            .prepareStart(from: snapshot)
     }
 
     private var elapsed: UInt64 { readClock(CLOCK_MONOTONIC) - self.began }
 
-    private func save(_ word: String) throws(ClusterError) {
-        let file = try self.store.file(word)
+    private func save(_ snapshot: String) throws(ClusterError) {
+        let file = try self.store.file(snapshot)
         let cluster = try ClusterDirectory.running(named: self.command.value("--cluster"))
         try self.store.prepare()
-        // What others may not read in the cluster's directory they shall not read in its copies.
+        // If the cluster's files are private, their copies must be private too.
         let topology = ClusterDirectory(cluster: cluster.name).topologyFile
         let running = try? Topology.load(nameOrPath: topology, defaultName: "atoll")
         if running?.security.inside == .closed { umask(0o077) }
@@ -92,66 +93,66 @@ public struct SnapshotCommands {
                 hint: "Choose another file, or delete that one."
             )
         }
-        let scratch = try Scratch(in: Replacement(in: .init(cluster: cluster.name)).staging)
-        let lock = try SnapshotLock(cluster, timeout: Self.patience)
+        let scratch = try SnapshotScratchDirectory(in: SnapshotInstaller(in: .init(cluster: cluster.name)).staging)
+        let lock = try SnapshotLock(cluster, timeout: Self.timeout)
         defer { lock.release() }
-        let answer = try self.ask(lock.cluster, SupervisorAPI.saveSnapshot, scratch)
-        let faults = answer.faults.map { JSONValue(encoding: $0) }
-        let manifest = try Manifest(of: scratch.path, faults: faults)
-        self.tell("packing", manifest)
+        let response = try self.callSupervisor(of: lock.cluster, route: SupervisorAPI.saveSnapshot, scratch: scratch)
+        let faults = response.faults.map { JSONValue(encoding: $0) }
+        let manifest = try SnapshotManifest(of: scratch.path, faults: faults)
+        self.reportProgress("packing", manifest)
         try file.pack(scratch.path, manifest)
-        try self.store.keep(scratch.path, of: file, isOwn: true)
-        var json = self.json(word, file, manifest)
-        json["stoodStillNs"] = .integer(answer.stoodStillNs)
+        try self.store.cacheUnpacked(scratch.path, of: file, isOwn: true)
+        var json = self.json(snapshot, file, manifest)
+        json["stoodStillNs"] = .integer(response.stoodStillNs)
         json["tookNs"] = .integer(self.elapsed)
         guard !self.command.has("--json") else { return self.console.print(json) }
-        let still = Figures.duration(answer.stoodStillNs)
+        let still = DisplayFormat.duration(response.stoodStillNs)
         self.console.print(
-            "saved \(cluster.name) in \(Figures.duration(self.elapsed)); nodes were paused for "
-                + "\(still)\n  \(file.path), \(Figures.bytes(UInt64(Files.size(file.path))))\n"
-                + Self.titles(manifest).map { "  includes the fault \($0)\n" }.joined()
+            "saved \(cluster.name) in \(DisplayFormat.duration(self.elapsed)); nodes were paused for "
+                + "\(still)\n  \(file.path), \(DisplayFormat.bytes(UInt64(Files.size(file.path))))\n"
+                + Self.faultTitles(manifest).map { "  includes the fault \($0)\n" }.joined()
                 + "  to restore it: atoll snapshot load "
-                + "\(Escape.shell(word))\(self.command.choice)\n"
+                + "\(Escape.shell(snapshot))\(self.command.clusterOption)\n"
         )
     }
 
-    private func load(_ word: String) throws(ClusterError) {
-        let file = try self.store.existing(word)
-        let start = "atoll up --snapshot \(Escape.shell(word))"
-        let lock = try SnapshotLock(self.runningCluster(orStart: start), timeout: Self.patience)
+    private func load(_ snapshot: String) throws(ClusterError) {
+        let file = try self.store.existingFile(snapshot)
+        let start = "atoll up --snapshot \(Escape.shell(snapshot))"
+        let lock = try SnapshotLock(self.runningCluster(orStart: start), timeout: Self.timeout)
         defer { lock.release() }
         let cluster = lock.cluster
         let directory = ClusterDirectory(cluster: cluster.name)
-        let copy = try self.store.copy(of: file) { self.tell("unpacking", $0) }
-        let stage = try self.stage(copy, word, in: directory, asking: cluster.pid)
+        let copy = try self.store.unpackedCopy(of: file) { self.reportProgress("unpacking", $0) }
+        let stage = try self.stage(copy, named: snapshot, in: directory, supervisor: cluster.pid)
         let ports = try ClusterPorts.checked(stage.topology, offset: cluster.portOffset)
         guard ports.gateway == cluster.gatewayPort else {
             throw ClusterError(
-                "\(word) uses endpoint port \(ports.gateway), but \(cluster.name) uses port "
+                "\(snapshot) uses endpoint port \(ports.gateway), but \(cluster.name) uses port "
                     + "\(cluster.gatewayPort)",
                 hint: "Start a cluster from it: \(start)"
             )
         }
-        try self.checkDoors(of: directory, stayWith: stage.topology, word)
-        let answer = try self.ask(cluster, SupervisorAPI.loadSnapshot, stage.scratch)
-        let end = try MainLoop.poll(for: Self.patience, every: 4) { () -> ClusterState? in
+        try self.checkSecurity(of: directory, isPreservedBy: stage.topology, snapshot: snapshot)
+        let response = try self.callSupervisor(of: cluster, route: SupervisorAPI.loadSnapshot, scratch: stage.scratch)
+        let end = try MainLoop.poll(for: Self.timeout, every: 4) { () -> ClusterState? in
             let state = ClusterState.read(from: directory) ?? cluster
             return state.isRunning && state.phase == .starting ? nil : state
         }
         guard let end, end.isRunning else {
             throw ClusterError(
-                "\(cluster.name) did not start from \(word)"
+                "\(cluster.name) did not start from \(snapshot)"
                     + (end?.failure.map { ": \($0)" } ?? ""),
                 hint:
                     "See the output of \"atoll up\" for the cause. The previous data is in "
                     + "\(directory.path)/former"
             )
         }
-        var json = self.json(word, file, copy.manifest)
+        var json = self.json(snapshot, file, copy.manifest)
         json["tookNs"] = .integer(self.elapsed)
-        json["withheld"] = .array(stage.withheld.map { .string($0) })
-        json["recording"] = answer.recording.map { .string($0) } ?? .null
-        // Those that are in force, which need not be all that it has.
+        json["withheld"] = .array(stage.disabledFunctions.map { .string($0) })
+        json["recording"] = response.recording.map { .string($0) } ?? .null
+        // Report the faults that are active, which may be fewer than the snapshot has.
         var faults: [FaultStatus] = []
         if !copy.manifest.faults.isEmpty {
             faults = try ControlClient(cluster: end).call(SupervisorAPI.faults).value.faults
@@ -164,10 +165,10 @@ public struct SnapshotCommands {
             )
         }
         guard !self.command.has("--json") else { return self.console.print(json) }
-        var text = "loaded \(word) in \(Figures.duration(self.elapsed)): \(cluster.name) is as it "
+        var text = "loaded \(snapshot) in \(DisplayFormat.duration(self.elapsed)): \(cluster.name) is as it "
         text += "was at \(Self.time(copy.manifest))\n"
         for fault in faults { text += "  active fault: \(fault.id) \(fault.title)\n" }
-        if let past = answer.recording { text += "  previous recording: \(past)\n" }
+        if let past = response.recording { text += "  previous recording: \(past)\n" }
         self.console.print(text)
     }
 
@@ -180,47 +181,47 @@ public struct SnapshotCommands {
         }
     }
 
-    /// A snapshot brings its topology along, which must not open a closed cluster.
-    private func checkDoors(
+    /// Rejects a snapshot whose topology would change the security settings of a secured cluster.
+    private func checkSecurity(
         of directory: ClusterDirectory,
-        stayWith topology: Topology,
-        _ word: String
+        isPreservedBy topology: Topology,
+        snapshot: String
     ) throws(ClusterError) {
         let running = try? Topology.load(nameOrPath: directory.topologyFile, defaultName: "atoll")
         guard let security = running?.security, !security.isOff, security != topology.security
         else { return }
         throw ClusterError(
-            "\(word) has security: \(topology.security.text), but the cluster has: "
+            "\(snapshot) has security: \(topology.security.text), but the cluster has: "
                 + "\(security.text)",
             hint: "Start a separate cluster from it: atoll up --snapshot "
-                + "\(Escape.shell(word)) --cluster NAME --port-offset 1000"
+                + "\(Escape.shell(snapshot)) --cluster NAME --port-offset 1000"
         )
     }
 
-    /// Puts the data in their place.
+    /// Installs a snapshot's data in the cluster's directory.
     ///
-    /// - Returns: the command that starts a cluster with them.
-    private func prepareStart(from word: String) throws(ClusterError) -> ParsedCommand {
-        let copy = try self.store.copy(of: self.store.existing(word)) { self.tell("unpacking", $0) }
+    /// - Returns: The command that starts a cluster with that data.
+    private func prepareStart(from snapshot: String) throws(ClusterError) -> ParsedCommand {
+        let copy = try self.store.unpackedCopy(of: self.store.existingFile(snapshot)) { self.reportProgress("unpacking", $0) }
         let name = self.command.value("--cluster") ?? copy.manifest.cluster
         try ClusterDirectory.check(clusterName: name)
         let directory = ClusterDirectory(cluster: name)
-        let asked = StartCommand(self.command)
-        let beside = asked.line(adding: [("--cluster", "NAME"), ("--port-offset", "1000")])
-        let lock = try DirectoryLock.take(directory) { beside }
+        let requested = StartCommand(self.command)
+        let beside = requested.line(adding: [("--cluster", "NAME"), ("--port-offset", "1000")])
+        let lock = try DirectoryLock.acquire(directory) { beside }
         defer { lock.release() }
         let held = [directory.nodesDirectory, directory.buckets].flatMap(Files.names)
-        guard held.isEmpty || asked.isFresh else {
+        guard held.isEmpty || requested.isFresh else {
             throw ClusterError(
-                "\(directory.path) holds data, which \(word) would replace",
-                hint: "Replace the data: \(asked.beginningAnew); or keep it: \(beside)"
+                "\(directory.path) holds data, which \(snapshot) would replace",
+                hint: "Replace the data: \(requested.freshStartLine); or keep it: \(beside)"
             )
         }
-        let stage = try self.stage(copy, word, in: directory, asking: 0)
-        try self.checkDoors(of: directory, stayWith: stage.topology, word)
-        let replacement = Replacement(in: directory)
-        try attempt {
-            try replacement.decide(for: stage.scratch.path)
+        let stage = try self.stage(copy, named: snapshot, in: directory, supervisor: 0)
+        try self.checkSecurity(of: directory, isPreservedBy: stage.topology, snapshot: snapshot)
+        let replacement = SnapshotInstaller(in: directory)
+        try withClusterError {
+            try replacement.commit(staged: stage.scratch.path)
             try replacement.finish()
             try Files.remove(directory.stateFile)
         }
@@ -238,14 +239,14 @@ public struct SnapshotCommands {
         var entries: [JSONValue] = []
         for name in self.store.names {
             let file = try self.store.file(name)
-            let size = TableCell.number(Figures.bytes(UInt64(Files.size(file.path))))
+            let size = TableCell.number(DisplayFormat.bytes(UInt64(Files.size(file.path))))
             guard let manifest = try? file.manifest() else {
                 entries.append(["name": .string(name), "file": .string(file.path)])
-                table.row([.plain(name), .bad("unreadable"), size, .plain(""), .plain("")])
+                table.addRow([.plain(name), .bad("unreadable"), size, .plain(""), .plain("")])
                 continue
             }
             entries.append(self.json(name, file, manifest))
-            table.row([
+            table.addRow([
                 .plain(name), .plain(Self.time(manifest)), size, .plain(manifest.cluster),
                 .plain(manifest.regions.joined(separator: " ")),
             ])
@@ -257,71 +258,71 @@ public struct SnapshotCommands {
         self.console.print(entries.isEmpty ? none : table.rendered(self.console.style))
     }
 
-    private func delete(_ word: String) throws(ClusterError) {
-        let file = try self.store.existing(word)
-        if !self.store.names.contains(word) { _ = try file.manifest() }
+    private func delete(_ snapshot: String) throws(ClusterError) {
+        let file = try self.store.existingFile(snapshot)
+        if !self.store.names.contains(snapshot) { _ = try file.manifest() }
         guard unlink(file.path) == 0 else {
             throw ClusterError(file: FileError("delete", file.path))
         }
-        self.store.tidy()
+        self.store.removeStaleCopies()
         self.console.print("deleted \(file.path)\n")
     }
 
-    // MARK: What they share
+    // MARK: Shared helpers
 
-    private func ask<Response>(
-        _ cluster: ClusterState,
-        _ route: Route<SnapshotRequest, Response>,
-        _ scratch: Scratch
+    private func callSupervisor<Response>(
+        of cluster: ClusterState,
+        route: Route<SnapshotRequest, Response>,
+        scratch: SnapshotScratchDirectory
     ) throws(ClusterError) -> Response {
         try ControlClient(cluster: cluster).call(
             route,
             SnapshotRequest { $0.folder = Int64(scratch.number) },
-            timeoutMilliseconds: Int(Self.patience / 1_000_000)
+            timeoutMilliseconds: Int(Self.timeout / 1_000_000)
         ).value
     }
 
     private func stage(
-        _ copy: SnapshotStore.Copy,
-        _ word: String,
+        _ copy: SnapshotStore.UnpackedCopy,
+        named snapshot: String,
         in directory: ClusterDirectory,
-        asking supervisor: Int32
-    ) throws(ClusterError) -> Stage {
+        supervisor: Int32
+    ) throws(ClusterError) -> StagedSnapshot {
         let faults = copy.manifest.faults.compactMap { $0["request"] }
-        let arrival = Arrival(of: word, asked: Int(supervisor), faults: faults)
+        let arrival = SnapshotStartup(of: snapshot, supervisorPID: Int(supervisor), faults: faults)
         let trusts = self.command.has("--trust")
-        let stage = try Stage(copy, in: directory, arrival, trusts: trusts, self.reader)
-        if !stage.withheld.isEmpty {
+        let stage = try StagedSnapshot(copy, in: directory, arrival, trusts: trusts, self.reader)
+        if !stage.disabledFunctions.isEmpty {
             self.console.error(
-                "\(word) was saved elsewhere, so these trigger functions are disabled:"
-                    + stage.withheld.map { "\n  a function that " + $0 }.joined(),
-                hint: "To enable them: atoll snapshot load \(Escape.shell(word)) --trust"
-                    + self.command.choice
+                "\(snapshot) was saved elsewhere, so these trigger functions are disabled:"
+                    + stage.disabledFunctions.map { "\n  a function that " + $0 }.joined(),
+                hint: "To enable them: atoll snapshot load \(Escape.shell(snapshot)) --trust"
+                    + self.command.clusterOption
             )
         }
         return stage
     }
 
-    private func tell(_ work: String, _ manifest: Manifest) {
+    private func reportProgress(_ work: String, _ manifest: SnapshotManifest) {
         guard manifest.bytes > Self.quietBytesMax, !self.command.has("--json") else { return }
-        self.console.print("\(work) \(Figures.bytes(UInt64(manifest.bytes))) …\n")
+        self.console.print("\(work) \(DisplayFormat.bytes(UInt64(manifest.bytes))) …\n")
     }
 
-    private func json(_ word: String, _ file: SnapshotFile, _ manifest: Manifest) -> JSONValue {
+    private func json(_ snapshot: String, _ file: SnapshotFile, _ manifest: SnapshotManifest) -> JSONValue {
         [
-            "name": .string(word), "file": .string(file.path),
+            "name": .string(snapshot), "file": .string(file.path),
             "bytes": .integer(Files.size(file.path)), "savedNs": .integer(manifest.savedAt),
             "cluster": .string(manifest.cluster),
             "regions": .array(manifest.regions.map { .string($0) }),
-            "faults": .array(Self.titles(manifest).map { .string($0) }),
+            "faults": .array(Self.faultTitles(manifest).map { .string($0) }),
         ]
     }
 
-    private static func titles(_ manifest: Manifest) -> [String] {
+    private static func faultTitles(_ manifest: SnapshotManifest) -> [String] {
         manifest.faults.map { Escape.terminal($0["title"]?.string ?? "?", max: .max) }
     }
 
-    private static func time(_ manifest: Manifest) -> String {
-        String(TimeText.moment(manifest.savedAt).prefix { $0 != "." })
+    private static func time(_ manifest: SnapshotManifest) -> String {
+        String(TimeText.localTime(manifest.savedAt).prefix { $0 != "." })
     }
 }

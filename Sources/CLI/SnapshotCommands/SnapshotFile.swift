@@ -4,22 +4,23 @@ import Glibc
 import JSON
 import UserText
 
-/// A snapshot as one file: a tar archive of its manifest, and of what that lists in its order.
+/// A snapshot file, which is a tar archive of a manifest followed by the files that it lists, in
+/// order.
 ///
 /// The manifest alone decides which files are created. Names, links, devices and modes in the
 /// archive are ignored.
 struct SnapshotFile {
-    /// Absolute.
+    /// The file's absolute path.
     let path: String
 
     /// Packs a copy of a cluster, and replaces the file in one step.
-    func pack(_ root: String, _ manifest: Manifest) throws(ClusterError) {
+    func pack(_ root: String, _ manifest: SnapshotManifest) throws(ClusterError) {
         let packed = root + "/packed"
-        try attempt {
+        try withClusterError {
             let line = manifest.json.serialized() + [0x0A]
-            try Files.write(line, to: root + "/" + Manifest.fileName)
+            try Files.write(line, to: root + "/" + SnapshotManifest.fileName)
             let tar = try TarWriter(path: packed)
-            try tar.addFile(Manifest.fileName, size: line.count, in: root)
+            try tar.addFile(SnapshotManifest.fileName, size: line.count, in: root)
             for folder in manifest.folders { try tar.addDirectory(folder) }
             for file in manifest.files {
                 if let first = file.sameAs {
@@ -32,7 +33,7 @@ struct SnapshotFile {
         }
         let beside = "\(self.path).\(getpid())"
         defer { for path in [packed, beside] { unlink(path) } }
-        try attempt {
+        try withClusterError {
             if link(packed, beside) != 0 {
                 try FileTree.copy(packed, bytes: Files.size(packed), to: beside)
             }
@@ -44,24 +45,24 @@ struct SnapshotFile {
         }
     }
 
-    /// Reads no more than the beginning.
-    func manifest() throws(ClusterError) -> Manifest { try self.begin().manifest }
+    /// Reads only the manifest at the start of the archive.
+    func manifest() throws(ClusterError) -> SnapshotManifest { try self.openArchive().manifest }
 
-    /// Makes all files in an empty folder, and checks them.
-    func unpack(into root: String, tell: (Manifest) -> Void) throws(ClusterError) -> Manifest {
-        let (tar, manifest) = try self.begin()
+    /// Extracts all files into an empty folder and verifies them.
+    func unpack(into root: String, onStart: (SnapshotManifest) -> Void) throws(ClusterError) -> SnapshotManifest {
+        let (tar, manifest) = try self.openArchive()
         try manifest.checkFormat(of: self.path)
         var disk = statvfs()
         if statvfs(root, &disk) == 0, UInt(manifest.bytes) > disk.f_bavail * disk.f_frsize {
             throw ClusterError(
                 "not enough disk space to unpack \(self.path): it needs "
-                    + "\(Figures.bytes(UInt64(manifest.bytes)))",
+                    + "\(DisplayFormat.bytes(UInt64(manifest.bytes)))",
                 hint: "Free some space in \(ClusterDirectory.root), or set ATOLL_DIR to another "
                     + "directory."
             )
         }
-        tell(manifest)
-        try attempt {
+        onStart(manifest)
+        try withClusterError {
             for folder in manifest.folders { try Files.createDirectory(root + "/" + folder) }
             for file in manifest.files {
                 let path = root + "/" + file.path
@@ -69,43 +70,43 @@ struct SnapshotFile {
                     if link(root + "/" + first, path) != 0 { throw FileError("write", path) }
                     continue
                 }
-                let isWhole = try FileTree.make(path, bytes: file.bytes) { target, limit in
+                let isComplete = try FileTree.writeSparseFile(path, bytes: file.bytes) { target, limit in
                     tar.read(upTo: limit).withUnsafeBytes { bytes in
                         UnsafeMutableRawBufferPointer(start: target, count: limit)
                             .copyMemory(from: bytes)
                         return bytes.count
                     }
                 }
-                guard isWhole else {
+                guard isComplete else {
                     throw ClusterError.damaged(self.path, tar.failure ?? "the file is truncated")
                 }
             }
             let line = manifest.json.serialized()
-            try Files.write(line, to: root + "/" + Manifest.fileName)
+            try Files.write(line, to: root + "/" + SnapshotManifest.fileName)
         }
         guard tar.read(upTo: 1).isEmpty else {
             throw .damaged(self.path, "it contains more data than its manifest lists")
         }
         if let failure = tar.failure { throw .damaged(self.path, failure) }
-        if let flaw = manifest.flaw(in: root, byChecksums: true) {
+        if let corrupt = manifest.firstCorruptFile(in: root, byChecksums: true) {
             throw .damaged(
                 self.path,
-                "\(Escape.terminal(flaw, max: .max)) does not match its checksum"
+                "\(Escape.terminal(corrupt, max: .max)) does not match its checksum"
             )
         }
         return manifest
     }
 
-    private func begin() throws(ClusterError) -> (tar: TarReader, manifest: Manifest) {
-        let tar = try attempt { try TarReader(path: self.path) }
+    private func openArchive() throws(ClusterError) -> (tar: TarReader, manifest: SnapshotManifest) {
+        let tar = try withClusterError { try TarReader(path: self.path) }
         var line: [UInt8] = []
-        while line.count < Manifest.bytesMax, line.first ?? 0x7B == 0x7B {
-            let bytes = tar.read(upTo: Manifest.bytesMax - line.count)
+        while line.count < SnapshotManifest.bytesMax, line.first ?? 0x7B == 0x7B {
+            let bytes = tar.read(upTo: SnapshotManifest.bytesMax - line.count)
             if bytes.isEmpty { break }
             line += bytes
-            if line.last == 0x0A { return (tar, try Manifest(line.dropLast(), of: self.path)) }
+            if line.last == 0x0A { return (tar, try SnapshotManifest(line.dropLast(), of: self.path)) }
         }
         if tar.hasDamagedFrame, let failure = tar.failure { throw .damaged(self.path, failure) }
-        throw .foreign(self.path)
+        throw .notASnapshot(self.path)
     }
 }

@@ -14,8 +14,8 @@ struct SnapshotLock {
     /// Waits for the lock, and for a restart that an interrupted load has left in progress.
     init(_ cluster: ClusterState, timeout: UInt64) throws(ClusterError) {
         let directory = ClusterDirectory(cluster: cluster.name)
-        let path = Replacement(in: directory).staging
-        try attempt { try Files.createDirectory(path) }
+        let path = SnapshotInstaller(in: directory).staging
+        try withClusterError { try Files.createDirectory(path) }
         let file = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC)
         guard file >= 0 else { throw ClusterError(file: FileError("open", path)) }
         let isLocked = try MainLoop.poll(for: timeout, every: 10) { () -> Bool? in
@@ -27,7 +27,7 @@ struct SnapshotLock {
             close(file)
             throw ClusterError(
                 "\(cluster.name) is still starting, or saving or loading another snapshot, after "
-                    + Figures.duration(timeout),
+                    + DisplayFormat.duration(timeout),
                 hint: "Check it with \"atoll status\", then try again."
             )
         }

@@ -41,7 +41,7 @@ final class TarReader {
     func read(upTo limit: Int) -> ArraySlice<UInt8> {
         while self.remaining == 0, !self.isAtEnd, self.failure == nil { self.readHeader() }
         guard self.remaining > 0 else { return [] }
-        let bytes = self.take(upTo: min(limit, self.remaining))
+        let bytes = self.consume(upTo: min(limit, self.remaining))
         self.remaining -= bytes.count
         return bytes
     }
@@ -50,7 +50,7 @@ final class TarReader {
         self.skip(self.gap)
         var block: [UInt8] = []
         while block.count < TarHeader.blockBytes, self.failure == nil {
-            block += self.take(upTo: TarHeader.blockBytes - block.count)
+            block += self.consume(upTo: TarHeader.blockBytes - block.count)
         }
         guard self.failure == nil else { return }
         self.overhead += block.count
@@ -72,10 +72,10 @@ final class TarReader {
             self.failure = "it has more than 1 GiB of tar headers and padding"
         }
         var rest = count
-        while rest > 0, self.failure == nil { rest -= self.take(upTo: rest).count }
+        while rest > 0, self.failure == nil { rest -= self.consume(upTo: rest).count }
     }
 
-    private func take(upTo limit: Int) -> ArraySlice<UInt8> {
+    private func consume(upTo limit: Int) -> ArraySlice<UInt8> {
         guard self.fill() else {
             self.failure = self.failure ?? "the file is truncated"
             return []

@@ -7,7 +7,7 @@ public enum ExperimentTemplateReader {
     private static let type = "AWS::FIS::ExperimentTemplate"
 
     /// The properties that affect an experiment in Atoll.
-    private static let forms: [String: MemberForm] = [
+    private static let forms: [String: TemplateMemberType] = [
         "Description": .text, "Tags": .map(.optional(.text)),
         "StopConditions": .list(.members(["Source": .text, "Value": .text])),
         "ExperimentOptions": .members([
@@ -47,12 +47,12 @@ public enum ExperimentTemplateReader {
             ? try TemplateDocument.parse(file) : try? TemplateDocument.parse(file)
         guard let root, root["Resources"] != nil else { return nil }
         var reader = TableFileReader(path: file.name, settings: TableFile.Settings(regions: [home]))
-        let found = reader.declare([root], try Stack.all(at: file.name)[0]).filter {
+        let found = reader.declare([root], try TemplateStack.all(at: file.name)[0]).filter {
             $0.value["Type"]?.text == self.type && reader.isCreated($0)
         }
         if let error = reader.errors.first { throw error }
         guard found.count == 1, let resource = found.first else {
-            let names = Escape.terminal(TablesView.some(found.map(\.key)), max: 300)
+            let names = Escape.terminal(TablesView.abbreviatedList(found.map(\.key)), max: 300)
             let message =
                 found.isEmpty
                 ? "has no \(self.type)" : "has several FIS templates (\(names)); keep one per file"
@@ -66,7 +66,7 @@ public enum ExperimentTemplateReader {
     }
 
     /// Renames CloudFormation's properties to the API's members, but not the user's own keys.
-    private static func camelCased(_ value: JSONValue, _ form: MemberForm) -> JSONValue {
+    private static func camelCased(_ value: JSONValue, _ form: TemplateMemberType) -> JSONValue {
         switch (form, value) {
         case (.list(let form), .array(let elements)):
             .array(elements.map { self.camelCased($0, form) })

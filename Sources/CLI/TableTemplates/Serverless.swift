@@ -21,15 +21,15 @@ extension TableFileReader {
             folder: Files.directory(of: Files.absolute(self.path)),
             encoding: self.settings.encoding
         )
-        var stack = Stack(path: self.path, name: "", confinesTables: true)
-        let region = self.part(root.with("${opt:region, self:provider.region, ''}"), "the region")
+        var stack = TemplateStack(path: self.path, name: "", confinesTables: true)
+        let region = self.expandSection(root.with("${opt:region, self:provider.region, ''}"), "the region")
         stack.region = region?.text == "" ? nil : region?.text
         let service = root["service"]?["name"] == nil ? "self:service" : "self:service.name"
         let name = "${self:provider.stackName, '${\(service)}-${sls:stage}'}"
-        stack.name = self.part(root.with(name), "the stack name")?.text ?? "stack"
-        guard let resources = self.part(root["resources"], "resources") else { return }
+        stack.name = self.expandSection(root.with(name), "the stack name")?.text ?? "stack"
+        guard let resources = self.expandSection(root["resources"], "resources") else { return }
         let parts = resources.elements.isEmpty ? [resources] : resources.elements
-        self.readTemplates(parts.compactMap { self.part($0, "a part of resources") }, stack)
+        self.readTemplates(parts.compactMap { self.expandSection($0, "a part of resources") }, stack)
     }
 }
 
@@ -52,7 +52,7 @@ extension TemplateFunctions {
             guard let (sources, end) = Self.sources(in: text[(index + 2)...]) else {
                 throw Failure(node, "a variable has no closing brace")
             }
-            let value = try self.variable(sources, at: node, nesting)
+            let value = try self.resolveVariable(sources, at: node, nesting)
             if index == 0, end == text.count { return value }
             guard let part = value?.text else {
                 throw Failure(node, "${\(sources[0])} must be a string")
@@ -95,7 +95,7 @@ extension TemplateFunctions {
     }
 
     /// Returns the value of the first source that has one.
-    private mutating func variable(
+    private mutating func resolveVariable(
         _ sources: [String],
         at node: YAMLNode,
         _ nesting: Int
@@ -118,11 +118,11 @@ extension TemplateFunctions {
             if let value = try self.lookUp(source, at: node) { return value }
         }
         let missing = name ?? sources[0]
-        throw Failure(node, "${\(missing)} has no value; \(self.advice(missing))")
+        throw Failure(node, "${\(missing)} has no value; \(self.missingValueHint(missing))")
     }
 
     private mutating func lookUp(_ source: String, at node: YAMLNode) throws(Failure) -> YAMLNode? {
-        if let text = self.given(source) { return node.with(text) }
+        if let text = self.lookUpOverride(source) { return node.with(text) }
         guard let root = self.service?.root else { return nil }
         let name = String(source.drop { $0 != ":" }.dropFirst())
         func evaluate(_ text: String) throws(Failure) -> YAMLNode? {
@@ -133,16 +133,16 @@ extension TemplateFunctions {
             let defaults = ["provider.stage": "dev", "provider.region": self.known["AWS::Region"]]
             if let value = try self.member(name, of: root) { return value }
             return defaults[name].flatMap { $0 }.map { node.with($0) }
-        case "opt": return self.given(name).map { node.with($0) }
+        case "opt": return self.lookUpOverride(name).map { node.with($0) }
         case "env": return getenv(name).map { node.with(String(cString: $0)) }
         case "sls" where name == "stage": return try evaluate("${opt:stage, self:provider.stage}")
         case "aws" where name == "accountId":
             return self.known["AWS::AccountId"].map { node.with($0) }
         case "aws" where name == "region":
-            let region = self.given("AWS::Region") ?? self.known["AWS::Region"]
+            let region = self.lookUpOverride("AWS::Region") ?? self.known["AWS::Region"]
             return region.map { node.with($0) }
         case "param":
-            if let text = self.given(name) { return node.with(text) }
+            if let text = self.lookUpOverride(name) { return node.with(text) }
             for stage in [try evaluate("${sls:stage}")?.text ?? "", "default"] {
                 for path in ["params.\(stage).\(name)", "stages.\(stage).params.\(name)"] {
                     if let value = try self.member(path, of: root) { return value }
@@ -199,18 +199,18 @@ extension TemplateFunctions {
             try self.spend(1 << 20, at: node)
             throw Failure(node, error.description)
         }
-        let moved = try self.move(root, to: node)
+        let moved = try self.reposition(root, to: node)
         self.service?.files[path] = moved
         return moved
     }
 
-    private mutating func move(_ value: YAMLNode, to node: YAMLNode) throws(Failure) -> YAMLNode {
+    private mutating func reposition(_ value: YAMLNode, to node: YAMLNode) throws(Failure) -> YAMLNode {
         try self.spend(32 + (value.text?.utf8.count ?? 0), at: node)
         var (elements, entries) = (value.elements, value.entries)
-        for index in elements.indices { elements[index] = try self.move(elements[index], to: node) }
+        for index in elements.indices { elements[index] = try self.reposition(elements[index], to: node) }
         for index in entries.indices {
             (entries[index].line, entries[index].column) = (node.line, node.column)
-            entries[index].value = try self.move(entries[index].value, to: node)
+            entries[index].value = try self.reposition(entries[index].value, to: node)
         }
         let content: YAMLNode.Content =
             switch value.content {

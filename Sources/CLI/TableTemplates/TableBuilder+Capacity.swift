@@ -49,22 +49,22 @@ extension TableBuilder {
     }
 
     /// Returns the auto scaling settings for `Read` or `Write`.
-    private static func scaling(_ way: String, _ members: JSONValue) -> JSONValue? {
-        members["\(way)ProvisionedThroughputSettings"]?["\(way)CapacityAutoScalingSettings"]
+    private static func scaling(_ direction: String, _ members: JSONValue) -> JSONValue? {
+        members["\(direction)ProvisionedThroughputSettings"]?["\(direction)CapacityAutoScalingSettings"]
     }
 
     /// Returns the initial provisioned units for `Read` or `Write`.
-    private static func units(_ way: String, _ members: JSONValue) -> JSONValue? {
-        let (member, scaling) = ("\(way)CapacityUnits", self.scaling(way, members))
-        let fixed = members["\(way)ProvisionedThroughputSettings"]?[member]
+    private static func units(_ direction: String, _ members: JSONValue) -> JSONValue? {
+        let (member, scaling) = ("\(direction)CapacityUnits", self.scaling(direction, members))
+        let fixed = members["\(direction)ProvisionedThroughputSettings"]?[member]
         let initial = scaling?["SeedCapacity"] ?? scaling?["MinCapacity"]
         return fixed ?? members["ProvisionedThroughput"]?[member] ?? initial
     }
 
     /// Returns the maximum on-demand units for `Read` or `Write`.
-    private static func limit(_ way: String, _ members: JSONValue) -> JSONValue? {
-        ["\(way)OnDemandThroughputSettings", "OnDemandThroughputOverride", "OnDemandThroughput"]
-            .compactMap { members[$0]?["Max\(way)RequestUnits"] }.first
+    private static func limit(_ direction: String, _ members: JSONValue) -> JSONValue? {
+        ["\(direction)OnDemandThroughputSettings", "OnDemandThroughputOverride", "OnDemandThroughput"]
+            .compactMap { members[$0]?["Max\(direction)RequestUnits"] }.first
     }
 
     /// Returns the capacity members of `CreateTable` for the table or an index.
@@ -122,17 +122,17 @@ extension TableBuilder {
 
     /// Adds the two requests to Application Auto Scaling for `Read` or `Write`.
     private mutating func addScaling(
-        _ way: String,
+        _ direction: String,
         _ members: JSONValue,
         of index: String?,
         in region: String?
     ) {
-        guard let scaling = Self.scaling(way, members) else { return }
+        guard let scaling = Self.scaling(direction, members) else { return }
         let (resource, metric) = (
             "table/\(self.name)" + (index.map { "/index/\($0)" } ?? ""),
-            "DynamoDB\(way)CapacityUtilization"
+            "DynamoDB\(direction)CapacityUtilization"
         )
-        let dimension = "dynamodb:\(index == nil ? "table" : "index"):\(way)CapacityUnits"
+        let dimension = "dynamodb:\(index == nil ? "table" : "index"):\(direction)CapacityUnits"
         var target: JSONValue = [
             "ServiceNamespace": "dynamodb", "ResourceId": .string(resource),
             "ScalableDimension": .string(dimension),
@@ -148,7 +148,7 @@ extension TableBuilder {
         {
             self.settings.append(
                 TableSetting(
-                    kind: way == "Write" ? .writeScaling : .readScaling,
+                    kind: direction == "Write" ? .writeScaling : .readScaling,
                     region: region,
                     operation: "AnyScaleFrontendService." + operation,
                     body: body

@@ -2,7 +2,8 @@ import CommandKit
 import JSON
 import Primitives
 
-/// Splits a table in the form ``MemberForm/table`` into `CreateTable` and the requests after it.
+/// Splits a table of type ``TemplateMemberType/table`` into `CreateTable` and its follow-up
+/// requests.
 struct TableBuilder {
     let source: JSONValue
     let name: String
@@ -35,7 +36,7 @@ struct TableBuilder {
         return parts[0].adding(parts[1])
     }
 
-    mutating func build() -> TableDescription {
+    mutating func build() -> TableCreationPlan {
         var request: JSONValue = ["TableName": .string(self.name)]
         for member in [
             "AttributeDefinitions", "KeySchema", "LocalSecondaryIndexes", "VectorIndexes",
@@ -54,7 +55,7 @@ struct TableBuilder {
         request["TableClass"] = replicas[0]["TableClass"]
         if classes[0] != request["TableClass"] ?? "STANDARD" { request["TableClass"] = classes[0] }
         self.addCapacity(to: &request)
-        var table = TableDescription(name: self.name, regions: self.regions, request: request)
+        var table = TableCreationPlan(name: self.name, regions: self.regions, request: request)
         if classes.contains(where: { $0 != classes[0] }) {
             for (region, name) in zip(self.regions, classes) { table.classes[region] = name }
         }
@@ -82,7 +83,7 @@ struct TableBuilder {
         return parts?.first == "arn" ? parts?.dropFirst(3).first.map(String.init) : nil
     }
 
-    private mutating func addEncryption(to table: inout TableDescription) {
+    private mutating func addEncryption(to table: inout TableCreationPlan) {
         guard let shared = self.source["SSESpecification"],
             (shared["SSEEnabled"] ?? shared["Enabled"])?.bool ?? (shared["SSEType"] != nil)
         else { return }
@@ -112,7 +113,7 @@ struct TableBuilder {
 
     private mutating func addSettings(_ replica: JSONValue, in region: String) {
         let table: JSONValue = ["TableName": .string(self.name)]
-        let arn = JSONValue.string(TableDescription.arn(of: self.name, in: region))
+        let arn = JSONValue.string(TableCreationPlan.arn(of: self.name, in: region))
         var requests: [(operation: String, body: JSONValue)] = []
         if self.regions.count > 1, let tags = Self.tags(of: replica) {
             requests.append(("TagResource", ["ResourceArn": arn, "Tags": tags]))
@@ -146,7 +147,7 @@ struct TableBuilder {
     }
 }
 
-extension TableDescription {
+extension TableCreationPlan {
     static func arn(of table: String, in region: String) -> String {
         "arn:aws:dynamodb:\(region):\(OwnAccount.id):table/\(table)"
     }

@@ -7,7 +7,7 @@ public import UserText
 /// A file is the output of `describe-table`, the input of `create-table`, a template,
 /// `serverless.yml`, the JSON of a Terraform plan or state, or a NoSQL Workbench model.
 public struct TableFile: Sendable {
-    public var tables: [TableDescription] = []
+    public var tables: [TableCreationPlan] = []
     /// The assumptions that were made, and the parts that were skipped.
     public var notes: [String] = []
     /// The regions in the files that ``Settings/fallbackRegion`` has replaced.
@@ -48,9 +48,9 @@ public struct TableFile: Sendable {
         _ paths: [String],
         _ settings: Settings
     ) throws(ClusterError) -> TableFile {
-        var stacks: [Stack] = []
+        var stacks: [TemplateStack] = []
         for path in paths {
-            do { stacks += try Stack.all(at: path) } catch { throw ClusterError(error) }
+            do { stacks += try TemplateStack.all(at: path) } catch { throw ClusterError(error) }
         }
         var (result, empty) = (TableFile(), [InputError]())
         var (owners, names) = ([String: String](), Set<String>())
@@ -68,7 +68,7 @@ public struct TableFile: Sendable {
                 )
             }
             if reader.tables.isEmpty {
-                empty.append(InputError(stack.path, reader.whyEmpty, hint: ""))
+                empty.append(InputError(stack.path, reader.emptyReason, hint: ""))
             }
             result.tables += reader.tables
             result.replacedRegions.formUnion(reader.replacedRegions)
@@ -80,16 +80,16 @@ public struct TableFile: Sendable {
             throw self.failure(empty.isEmpty ? none : empty, result.notes, hint: self.supported)
         }
         if !empty.isEmpty {
-            result.notes.append("no tables in " + TablesView.some(empty.map(\.name)))
+            result.notes.append("no tables in " + TablesView.abbreviatedList(empty.map(\.name)))
         }
         for name in settings.parameters.keys.sorted() where !names.contains(name) {
-            let clause = Suggestion.clause(for: name, among: names.sorted(), otherwise: "")
+            let clause = Suggestion.suffix(for: name, among: names.sorted(), otherwise: "")
             result.notes.append("--parameter \(name) is not used\(clause)")
         }
         return result
     }
 
-    private static func read(_ stack: Stack, into reader: inout TableFileReader)
+    private static func read(_ stack: TemplateStack, into reader: inout TableFileReader)
         throws(ClusterError)
     {
         let path = stack.path
@@ -119,7 +119,7 @@ public struct TableFile: Sendable {
     static func failure(_ errors: [InputError], _ notes: [String] = [], hint: String)
         -> ClusterError
     {
-        let lines = errors.map(\.description) + TablesView.remarks(notes, [])
+        let lines = errors.map(\.description) + TablesView.noteLines(notes, [])
         return ClusterError(
             "no tables were created" + lines.map { "\n  " + $0 }.joined(),
             hint: hint

@@ -5,11 +5,11 @@ import YAML
 /// Reads the output of `aws dynamodb describe-table` and the input of `create-table`.
 extension TableFileReader {
     /// Reads one table; `isAlone` is true if the file has nothing else.
-    mutating func readDescribed(_ answer: YAMLNode, isAlone: Bool) {
-        let node = answer["Table"] ?? answer["TableDescription"] ?? answer
+    mutating func readTableDescription(_ response: YAMLNode, isAlone: Bool) {
+        let node = response["Table"] ?? response["TableDescription"] ?? response
         guard node["TableName"] != nil || node["KeySchema"] != nil else {
-            self.whyEmpty = Self.whyNoTable(answer)
-            if !isAlone { self.report(answer, self.whyEmpty) }
+            self.emptyReason = Self.noTableReason(response)
+            if !isAlone { self.report(response, self.emptyReason) }
             return
         }
         // `jq -s add` puts the TTL beside the table, or into it.
@@ -24,7 +24,7 @@ extension TableFileReader {
         for member in ["BillingMode", "TableClass"] where table[member] == nil {
             table[member] = self.json(node[member + "Summary"]?[member], as: .text, of: member)
         }
-        if let expiry = answer[ttl], expiry["TimeToLiveStatus"]?.text?.hasPrefix("DISABL") != true,
+        if let expiry = response[ttl], expiry["TimeToLiveStatus"]?.text?.hasPrefix("DISABL") != true,
             let attribute = self.json(expiry["AttributeName"], as: .text, of: "AttributeName")
         {
             table["TimeToLiveSpecification"] = ["AttributeName": attribute]
@@ -43,18 +43,18 @@ extension TableFileReader {
             home != "ddblocal"
         {
             self.regionPositions[home] = arn.position
-            self.include(home, in: &table)
+            self.addHomeRegion(home, in: &table)
         }
         self.add(table, at: node)
     }
 
-    private static func whyNoTable(_ answer: YAMLNode) -> String {
-        if answer["TableNames"] != nil {
+    private static func noTableReason(_ response: YAMLNode) -> String {
+        if response["TableNames"] != nil {
             return
                 "this file has only table names; use the output of \"aws dynamodb describe-table "
                 + "--table-name NAME\" for each table, concatenated"
         }
-        let typo = answer.entries.prefix(100).first {
+        let typo = response.entries.prefix(100).first {
             Suggestion.nearest(to: $0.key, among: ["Resources"]) != nil
         }
         return "this describes no table: it has no TableName and KeySchema"

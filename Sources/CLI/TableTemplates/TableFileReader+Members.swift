@@ -23,21 +23,21 @@ extension TableFileReader {
     mutating func value(_ node: YAMLNode?) -> YAMLNode? {
         guard let node else { return nil }
         do { return try self.functions.value(node) } catch {
-            self.refuse(error.position, error.message)
+            self.rejectValue(error.position, error.message)
             return nil
         }
     }
 
     /// Converts a value; returns nil if it is absent, or after reporting why it is invalid.
-    mutating func json(_ node: YAMLNode?, as form: MemberForm, of name: String) -> JSONValue? {
+    mutating func json(_ node: YAMLNode?, as form: TemplateMemberType, of name: String) -> JSONValue? {
         if case .optional(let form) = form {
-            return self.optional(name) { $0.json(node, as: form, of: name) }
+            return self.readOptional(name) { $0.json(node, as: form, of: name) }
         }
         guard let node = self.value(node) else { return nil }
         self.depth += 1
         defer { self.depth -= 1 }
         guard self.depth <= Self.depthMax else {
-            self.refuse(node.position, "\(name) nests deeper than \(Self.depthMax) levels")
+            self.rejectValue(node.position, "\(name) nests deeper than \(Self.depthMax) levels")
             return nil
         }
         switch (form, node.content) {
@@ -45,7 +45,7 @@ extension TableFileReader {
         case (.document, .sequence(let items)):
             return .array(items.compactMap { self.json($0, as: .document, of: name) })
         case (_, .sequence(let items)) where items.count > Self.elementsMax:
-            self.refuse(node.position, "\(name) has more than \(Self.elementsMax) elements")
+            self.rejectValue(node.position, "\(name) has more than \(Self.elementsMax) elements")
             return nil
         case (.list(let form), .sequence(let items)):
             return .array(items.compactMap { self.json($0, as: form, of: name) })
@@ -56,7 +56,7 @@ extension TableFileReader {
         case (.document, .mapping): return self.object(node, of: name, [:], otherwise: form)
         default:
             let kind = if case .mapping = node.content { "a mapping" } else { "a list" }
-            self.refuse(node.position, "\(name) is \(kind); it must be \(form.name)")
+            self.rejectValue(node.position, "\(name) is \(kind); it must be \(form.name)")
             return nil
         }
     }
@@ -64,7 +64,7 @@ extension TableFileReader {
     private mutating func scalar(
         _ text: String,
         _ node: YAMLNode,
-        as form: MemberForm,
+        as form: TemplateMemberType,
         of name: String
     ) -> JSONValue? {
         var clause = ""
@@ -82,10 +82,10 @@ extension TableFileReader {
             if ["false", "no", "off"].contains(text.lowercased()) { return false }
         case .choice(let words):
             if words.contains(text) { return .string(text) }
-            clause = Suggestion.clause(for: text, among: words, otherwise: "")
+            clause = Suggestion.suffix(for: text, among: words, otherwise: "")
         default: break
         }
-        self.refuse(
+        self.rejectValue(
             node.position,
             "\(name) is \(Self.quoted(text)); it must be \(form.name)\(clause)"
         )
@@ -96,8 +96,8 @@ extension TableFileReader {
     private mutating func object(
         _ node: YAMLNode,
         of name: String,
-        _ forms: [String: MemberForm],
-        otherwise: MemberForm? = nil
+        _ forms: [String: TemplateMemberType],
+        otherwise: TemplateMemberType? = nil
     ) -> JSONValue {
         var (members, lines) = ([JSONValue.Member](), [String: Int]())
         for entry in node.entries where !self.isFull {
@@ -117,7 +117,7 @@ extension TableFileReader {
                 members.append(JSONValue.Member(entry.key, value))
             } else if !Self.derived.contains(entry.key), !entry.value.isNull {
                 if !self.reportTypo(entry, in: name, among: forms.keys.sorted()) {
-                    self.ignore(entry.key)
+                    self.recordIgnored(entry.key)
                 }
             }
         }
@@ -132,15 +132,15 @@ extension TableFileReader {
         return true
     }
 
-    /// Reads something that a table can do without, and turns a refusal into a note.
-    mutating func optional<Value>(_ name: String, _ read: (inout Self) -> Value?) -> Value? {
+    /// Reads a nonessential setting, downgrading any error in it to a note.
+    mutating func readOptional<Value>(_ name: String, _ read: (inout Self) -> Value?) -> Value? {
         let outer = self.tolerated
         self.tolerated = []
         defer { self.tolerated = outer }
         let value = read(&self)
         guard let cause = self.tolerated?.first else { return value }
-        self.ignore(name)
-        self.note("ignored \(name): \(cause)")
+        self.recordIgnored(name)
+        self.addNote("ignored \(name): \(cause)")
         return nil
     }
 

@@ -9,19 +9,19 @@ extension TableFileReader {
 
     /// Converts the properties of one table.
     mutating func properties(_ node: YAMLNode?, of name: String) -> JSONValue {
-        self.json(node, as: .members(MemberForm.table), of: name) ?? [:]
+        self.json(node, as: .members(TemplateMemberType.table), of: name) ?? [:]
     }
 
     /// Names a table from `--parameter ID=NAME`, or by its ID if it has no name.
-    mutating func name(_ table: inout JSONValue, id: String) {
-        if let name = self.functions.given(id) { table["TableName"] = .string(name) }
+    mutating func assignName(_ table: inout JSONValue, id: String) {
+        if let name = self.functions.lookUpOverride(id) { table["TableName"] = .string(name) }
         guard table["TableName"] == nil else { return }
         table["TableName"] = .string(id)
         self.nameless.append(id)
     }
 
     /// Adds the table's own region to its replicas; the table's settings apply there.
-    func include(_ home: String, in table: inout JSONValue) {
+    func addHomeRegion(_ home: String, in table: inout JSONValue) {
         let replicas = table.list("Replicas")
         guard !replicas.contains(where: { $0.region == home }) else { return }
         table["Replicas"] = .array([["Region": .string(home)]] + replicas)
@@ -32,22 +32,22 @@ extension TableFileReader {
         let (known, taken) = (self.settings.regions, table.list("Replicas").map(\.region))
         let home = known.first { !taken.contains($0) } ?? known[0]
         if self.settings.chosen == nil {
-            self.note("assuming the region \(home)" + self.override("AWS::Region", "REGION"))
+            self.addNote("assuming the region \(home)" + self.overrideHint("AWS::Region", "REGION"))
         }
         return home
     }
 
-    /// Adds a table in the form ``MemberForm/table``; one without replicas is in every region.
+    /// Adds a table of type ``TemplateMemberType/table``; one without replicas is in every region.
     mutating func add(_ table: JSONValue, at node: YAMLNode) {
-        defer { (self.leftOut, self.isValid) = ([], true) }
+        defer { (self.ignoredMembers, self.isValid) = ([], true) }
         let name = table["TableName"]?.string ?? "?"
         let regions = self.regions(of: table, name, at: node)
         guard self.isValid else { return }
         var builder = TableBuilder(table, name: name, regions: regions)
         var description = builder.build()
-        for note in builder.notes { self.note(note) }
-        for member in builder.ignored { self.ignore(member) }
-        description.leftOut = self.leftOut
+        for note in builder.notes { self.addNote(note) }
+        for member in builder.ignored { self.recordIgnored(member) }
+        description.ignoredMembers = self.ignoredMembers
         self.readConsistency(table, into: &description, at: node)
         let bytes = description.request.serialized()
         do throws(ServiceError) {
@@ -67,19 +67,19 @@ extension TableFileReader {
     /// Makes an MRSC table strong, if the cluster has its three regions.
     private mutating func readConsistency(
         _ source: JSONValue,
-        into table: inout TableDescription,
+        into table: inout TableCreationPlan,
         at node: YAMLNode
     ) {
         let witnesses = source.list("GlobalTableWitnesses").compactMap(\.region)
         guard source["MultiRegionConsistency"] == "STRONG" else {
-            if !witnesses.isEmpty { table.leftOut.append("GlobalTableWitnesses") }
+            if !witnesses.isEmpty { table.ignoredMembers.append("GlobalTableWitnesses") }
             return
         }
         let regions = table.regions + witnesses
         guard witnesses.count <= 1, regions.count == 3,
             Set(regions).intersection(self.settings.regions).count == 3
         else {
-            return self.note(
+            return self.addNote(
                 "\(table.name) uses multi-Region strong consistency (MRSC) on AWS but not here: "
                     + "MRSC requires its three regions"
             )
@@ -98,7 +98,7 @@ extension TableFileReader {
                 let fallback = self.settings.fallbackRegion
             else { return replica.region }
             if self.replacedRegions.insert(region).inserted {
-                self.note("\(fallback) serves \(Self.quoted(region)) in this cluster")
+                self.addNote("\(fallback) serves \(Self.quoted(region)) in this cluster")
             }
             return fallback
         }

@@ -13,7 +13,7 @@ extension TableFileReader {
     }
 
     /// Declares the definitions of a stack's templates, and returns its resources.
-    mutating func declare(_ templates: [YAMLNode], _ stack: Stack) -> [YAMLEntry] {
+    mutating func declare(_ templates: [YAMLNode], _ stack: TemplateStack) -> [YAMLEntry] {
         self.functions.known["AWS::Region"] = stack.region ?? self.settings.regions[0]
         self.functions.known["AWS::StackName"] = stack.name
         var resources: [YAMLEntry] = []
@@ -25,11 +25,11 @@ extension TableFileReader {
                         "duplicate key '\(section)'; merge the two sections"
                     )
                 }
-                var entries = self.part(template[section], section)?.entries ?? []
+                var entries = self.expandSection(template[section], section)?.entries ?? []
                 if section == "Resources", self.functions.service != nil {
                     for index in entries.indices {
                         let entry = entries[index]
-                        entries[index].value = self.part(entry.value, entry.key) ?? entry.value
+                        entries[index].value = self.expandSection(entry.value, entry.key) ?? entry.value
                     }
                 }
                 self.functions.declare(entries, as: section)
@@ -40,13 +40,13 @@ extension TableFileReader {
     }
 
     /// Expands a part of `serverless.yml` that is a variable; one that is unknown gets a note.
-    mutating func part(_ node: YAMLNode?, _ name: String) -> YAMLNode? {
+    mutating func expandSection(_ node: YAMLNode?, _ name: String) -> YAMLNode? {
         guard node?.text != nil else { return node }
-        defer { self.leftOut = [] }
-        return self.optional(name) { $0.value(node) }
+        defer { self.ignoredMembers = [] }
+        return self.readOptional(name) { $0.value(node) }
     }
 
-    mutating func readTemplates(_ templates: [YAMLNode], _ stack: Stack) {
+    mutating func readTemplates(_ templates: [YAMLNode], _ stack: TemplateStack) {
         let resources = self.declare(templates, stack)
         let replicas = Dictionary(
             grouping: resources.filter { $0.value["Type"]?.text == "Custom::DynamoDBReplica" }
@@ -54,7 +54,7 @@ extension TableFileReader {
         let globals = templates.first?["Globals"]?["SimpleTable"]?.entries ?? []
         for resource in resources where !self.isFull {
             if !Self.isTable(resource.value) {
-                self.skip(resource)
+                self.reportSkipped(resource)
             } else if self.isCreated(resource) {
                 self.readTable(resource, replicas[resource.key] ?? [], globals, stack)
             }
@@ -71,30 +71,30 @@ extension TableFileReader {
             guard !self.notes.contains(where: { $0.hasPrefix("assuming the \(noun)") }) else {
                 continue
             }
-            self.note("assuming the \(noun) \(value)" + self.override(key, placeholder))
+            self.addNote("assuming the \(noun) \(value)" + self.overrideHint(key, placeholder))
         }
     }
 
     /// Notes a resource that may define or configure tables but is not read.
-    private mutating func skip(_ resource: YAMLEntry) {
+    private mutating func reportSkipped(_ resource: YAMLEntry) {
         let (id, type) = (resource.key, resource.value["Type"]?.text ?? "")
         let properties = resource.value["Properties"]
         if id.hasPrefix("Fn::") {
-            self.note("line \(resource.line): skipped the resources of \(id)")
+            self.addNote("line \(resource.line): skipped the resources of \(id)")
         } else if ["AWS::CloudFormation::Stack", "AWS::Serverless::Application"].contains(type) {
             // The CDK adds this stack for the Lambda functions that create replicas.
             guard !id.contains("dynamodbReplicaProvider") else { return }
             let file =
                 resource.value["Metadata"]?["aws:asset:path"] ?? properties?["TemplateURL"]
                 ?? properties?["Location"]
-            self.note(
+            self.addNote(
                 "skipped the nested stack \(id); for its tables, pass its template"
                     + (file?.text.map { ": \($0)" } ?? "")
             )
-            self.whyEmpty = "this template has no tables; pass the templates of its nested stacks"
+            self.emptyReason = "this template has no tables; pass the templates of its nested stacks"
         } else if type == "AWS::ApplicationAutoScaling::ScalableTarget" {
             guard properties?["ServiceNamespace"]?.text == "dynamodb" else { return }
-            self.note("skipped the auto scaling in \(type) resources")
+            self.addNote("skipped the auto scaling in \(type) resources")
         } else if properties?["KeySchema"] != nil || properties?["PrimaryKey"] != nil,
             let meant = Suggestion.nearest(to: type, among: Self.tableTypes)
         {
@@ -110,9 +110,9 @@ extension TableFileReader {
         guard let condition = resource.value.member("Condition") else { return true }
         do throws(TemplateFunctions.Failure) {
             let name = try self.functions.text(condition)
-            if try self.functions.holds(name, at: condition) { return true }
+            if try self.functions.evaluateCondition(name, at: condition) { return true }
             if Self.isTable(resource.value) {
-                self.note("skipped \(resource.key): condition \(name) is false")
+                self.addNote("skipped \(resource.key): condition \(name) is false")
             }
         } catch {
             self.report(error.position, error.message)
@@ -125,12 +125,12 @@ extension TableFileReader {
         _ resource: YAMLEntry,
         _ replicas: [YAMLEntry],
         _ globals: [YAMLEntry],
-        _ stack: Stack
+        _ stack: TemplateStack
     ) {
         let (id, type) = (resource.key, resource.value["Type"]?.text)
         let attributes = ["Type", "Properties", "Condition"]
         for entry in resource.value.entries where !attributes.contains(entry.key) && !self.isFull {
-            if MemberForm.table[entry.key] != nil {
+            if TemplateMemberType.table[entry.key] != nil {
                 self.report(entry.keyNode, "\(entry.key) of \(id) belongs under Properties")
             } else {
                 _ = self.reportTypo(entry, in: id, among: attributes)
@@ -140,7 +140,7 @@ extension TableFileReader {
             type == Self.simpleTable
             ? self.simpleTable(resource, globals)
             : self.properties(resource.value["Properties"], of: id)
-        self.name(&table, id: id)
+        self.assignName(&table, id: id)
         var added: [JSONValue] = []
         for replica in replicas where self.isCreated(replica) {
             let region = self.json(
@@ -156,7 +156,7 @@ extension TableFileReader {
             if given != nil { self.functions.used.insert("AWS::Region") }
             let home = given ?? stack.region
             if let home = home ?? (added.isEmpty ? nil : self.assumeHome(of: table)) {
-                self.include(home, in: &table)
+                self.addHomeRegion(home, in: &table)
             }
         }
         self.add(table, at: resource.value)
@@ -166,7 +166,7 @@ extension TableFileReader {
     private mutating func simpleTable(_ resource: YAMLEntry, _ globals: [YAMLEntry]) -> JSONValue {
         let node = self.value(resource.value["Properties"]) ?? resource.value.with(entries: [])
         let inherited = globals.filter { $0.key == "SSESpecification" && node[$0.key] == nil }
-        var forms = MemberForm.table
+        var forms = TemplateMemberType.table
         forms["PrimaryKey"] = .members([
             "Name": .text, "Type": .choice(["String", "Number", "Binary", "S", "N", "B"]),
         ])

@@ -9,7 +9,7 @@ extension TableFileReader {
             guard type == "aws_dynamodb_table" else {
                 let isScaling = values["service_namespace"]?.text == "dynamodb"
                 if type.hasPrefix("aws_dynamodb_") || isScaling {
-                    self.note("skipped the \(type) resources")
+                    self.addNote("skipped the \(type) resources")
                 }
                 continue
             }
@@ -18,19 +18,19 @@ extension TableFileReader {
                 self.report(
                     values,
                     "the name of \(address) is known only after apply; "
-                        + self.functions.advice(address)
+                        + self.functions.missingValueHint(address)
                 )
             }
-            self.name(&table, id: address)
+            self.assignName(&table, id: address)
             for block in ["import_table", "restore_source_name", "restore_source_table_arn"]
             where values.member(block)?.text != nil || values.block(block) != nil {
-                self.ignore(block)
+                self.recordIgnored(block)
             }
             let own =
                 values.member("region")?.text ?? TableBuilder.region(ofARN: values["arn"]?.text)
-            let home = self.functions.given("AWS::Region") ?? own ?? provider
+            let home = self.functions.lookUpOverride("AWS::Region") ?? own ?? provider
             if let home = home ?? (table["Replicas"] == nil ? nil : self.assumeHome(of: table)) {
-                self.include(home, in: &table)
+                self.addHomeRegion(home, in: &table)
             }
             Self.withholdTags(from: &table, values)
             self.add(table, at: values)

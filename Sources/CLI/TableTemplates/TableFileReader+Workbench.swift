@@ -7,7 +7,7 @@ extension TableFileReader {
             let name = node["TableName"]?.text ?? "the table"
             let facets = node["TableFacets"]?.elements ?? []
             if ([node] + facets).contains(where: { $0["TableData"]?.elements.isEmpty == false }) {
-                self.note("the model's sample items are not loaded; see: atoll table import")
+                self.addNote("the model's sample items are not loaded; see: atoll table import")
             }
             let table = self.properties(Self.workbenchTable(node), of: name)
             self.add(table, at: node)
@@ -17,14 +17,14 @@ extension TableFileReader {
     /// Converts a table to CloudFormation's properties; its indexes take its capacity.
     private static func workbenchTable(_ node: YAMLNode) -> YAMLNode {
         let settings = node["ProvisionedCapacitySettings"]
-        func scaling(_ way: String) -> YAMLNode? {
-            guard let own = settings?.member("AutoScaling" + way) else { return nil }
+        func scaling(_ direction: String) -> YAMLNode? {
+            guard let own = settings?.member("AutoScaling" + direction) else { return nil }
             let value = own.with(members: [
                 "MinCapacity": own["ScalableTargetRequest"]?["MinCapacity"],
                 "MaxCapacity": own["ScalableTargetRequest"]?["MaxCapacity"],
                 "TargetTrackingScalingPolicyConfiguration": own["ScalingPolicyConfiguration"],
             ])
-            return own.with(members: ["\(way)CapacityAutoScalingSettings": value])
+            return own.with(members: ["\(direction)CapacityAutoScalingSettings": value])
         }
         let capacity = node.with(members: [
             "ProvisionedThroughput": settings?["ProvisionedThroughput"],

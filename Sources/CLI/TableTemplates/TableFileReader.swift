@@ -6,16 +6,17 @@ import YAML
 
 /// Turns one file into tables, and collects every error on the way.
 ///
-/// The reader of each format converts a table to ``MemberForm/table`` and passes it to `add`.
+/// The reader of each format converts a table to ``TemplateMemberType/table`` and passes it to
+/// `add`.
 struct TableFileReader {
     let path: String
     let settings: TableFile.Settings
     var functions: TemplateFunctions
-    var tables: [TableDescription] = []
+    var tables: [TableCreationPlan] = []
     private(set) var errors: [InputError] = []
     private(set) var notes: [String] = []
     /// Why the file has no table, if it has none.
-    var whyEmpty = "there is no table in this file"
+    var emptyReason = "there is no table in this file"
     /// The regions in the file that the fallback region has replaced.
     var replacedRegions: Set<String> = []
     /// The regions in the file that the cluster lacks.
@@ -24,16 +25,16 @@ struct TableFileReader {
     var nameless: [String] = []
     var regionPositions: [String: TextPosition] = [:]
     /// The ignored members of the current table.
-    var leftOut: [String] = []
+    var ignoredMembers: [String] = []
     /// Whether the current table has had no error.
     var isValid = true
-    /// The refusals inside an optional value; nil outside of one.
+    /// The errors inside an optional value, or nil outside of one.
     var tolerated: [String]?
     /// The nesting depth of the value that is being converted.
     var depth = 0
 
     private static let errorsMax = 20
-    private static let remarksMax = 100
+    private static let notesMax = 100
 
     init(path: String, settings: TableFile.Settings) {
         self.path = path
@@ -45,7 +46,7 @@ struct TableFileReader {
     }
 
     /// Detects the format and reads the tables.
-    mutating func read(_ root: YAMLNode, stack: Stack) {
+    mutating func read(_ root: YAMLNode, stack: TemplateStack) {
         if root["Resources"] != nil {
             self.readTemplates([root], stack)
         } else if root["service"] != nil, root["provider"] != nil || root["resources"] != nil {
@@ -56,20 +57,20 @@ struct TableFileReader {
             self.readWorkbench(model)
         } else {
             // `--query` and `jq` print lists, and a loop prints one value after another.
-            let answers = root.elements.isEmpty ? [root] : root.elements
-            for answer in answers where !self.isFull {
-                self.readDescribed(answer, isAlone: root.elements.isEmpty)
+            let responses = root.elements.isEmpty ? [root] : root.elements
+            for response in responses where !self.isFull {
+                self.readTableDescription(response, isAlone: root.elements.isEmpty)
             }
         }
         guard let first = self.nameless.first else { return }
-        self.note(
-            "no TableName, so named by logical ID: \(TablesView.some(self.nameless))"
-                + self.override(first, "NAME")
+        self.addNote(
+            "no TableName, so named by logical ID: \(TablesView.abbreviatedList(self.nameless))"
+                + self.overrideHint(first, "NAME")
         )
     }
 
     /// Returns the clause that names the option to override an assumption.
-    func override(_ name: String, _ value: String) -> String {
+    func overrideHint(_ name: String, _ value: String) -> String {
         self.settings.hasOptions
             ? "; to override: --parameter \(Escape.shell("\(name)=\(value)"))" : ""
     }
@@ -96,20 +97,20 @@ struct TableFileReader {
     }
 
     /// Records an error, unless it concerns an optional value.
-    mutating func refuse(_ position: TextPosition, _ message: String) {
+    mutating func rejectValue(_ position: TextPosition, _ message: String) {
         guard let tolerated = self.tolerated else { return self.report(position, message) }
         if tolerated.isEmpty { self.tolerated = [message] }
     }
 
-    mutating func note(_ text: String) {
-        guard self.notes.count <= Self.remarksMax, !self.notes.contains(text) else { return }
-        self.notes.append(self.notes.count < Self.remarksMax ? text : "more notes are omitted")
+    mutating func addNote(_ text: String) {
+        guard self.notes.count <= Self.notesMax, !self.notes.contains(text) else { return }
+        self.notes.append(self.notes.count < Self.notesMax ? text : "more notes are omitted")
     }
 
     /// Records that a member of the current table has no effect.
-    mutating func ignore(_ member: String) {
-        guard self.leftOut.count <= Self.remarksMax, !self.leftOut.contains(member) else { return }
-        self.leftOut.append(self.leftOut.count < Self.remarksMax ? member : "and more")
+    mutating func recordIgnored(_ member: String) {
+        guard self.ignoredMembers.count <= Self.notesMax, !self.ignoredMembers.contains(member) else { return }
+        self.ignoredMembers.append(self.ignoredMembers.count < Self.notesMax ? member : "and more")
     }
 
     /// The error that stops the command, or nil if the file is valid.

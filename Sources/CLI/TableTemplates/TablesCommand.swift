@@ -6,10 +6,10 @@ import JSON
 import Topology
 import UserText
 
-/// `atoll table create`: a team's own tables, in the cluster that runs.
+/// The `atoll table create` command, which creates tables from files in the running cluster.
 public enum TablesCommand {
-    public static let all = CommandSpec.all(
-        in: """
+    public static let all = CommandSpec.parse(
+        """
             table create: create tables from describe-table, CloudFormation, CDK or Terraform
             ~ tables create
             FILE…: describe-table output, a template, cdk.out, serverless.yml or Terraform JSON
@@ -24,15 +24,15 @@ public enum TablesCommand {
 
     public static func run(_ command: ParsedCommand, _ console: Console) throws -> Int32 {
         var cluster = try ClusterDirectory.running(named: command.value("--cluster"))
-        if let standstill = cluster.standstill { throw standstill }
+        if let standstill = cluster.suspendedError { throw standstill }
         var file = try self.read(command, cluster)
         if let grown = try self.startRegions(file.replacedRegions, in: cluster) {
             (cluster, file) = (grown, try self.read(command, grown))
         }
         let (outcomes, notes) = try MainLoop.run { [cluster, file] loop throws(ClusterError) in
-            let maker = TableMaker(cluster, on: loop)
-            let outcomes = try await maker.make(file.tables)
-            return (outcomes, maker.notes)
+            let creator = TableCreator(cluster, on: loop)
+            let outcomes = try await creator.createTables(file.tables)
+            return (outcomes, creator.notes)
         }
         let view = TablesView(
             tables: Array(zip(file.tables, outcomes)),
@@ -44,7 +44,7 @@ public enum TablesCommand {
         } else {
             console.print(view.text(console.style))
         }
-        return ExitCode.done
+        return ExitCode.success
     }
 
     /// Health-checks each region, which starts it under `--like moto`; nil if none started.
@@ -106,18 +106,18 @@ public enum TablesCommand {
     }
 }
 
-/// What `atoll table create` says.
+/// The output of `atoll table create`.
 struct TablesView {
-    var tables: [(TableDescription, TableMaker.Outcome)]
+    var tables: [(TableCreationPlan, TableCreator.Outcome)]
     var notes: [String]
-    /// Of the cluster.
+    /// The number of regions in the cluster.
     var regionCount: Int
 
     func text(_ style: TextStyle) -> String {
         var rows = ReportTable(headings: ["table", "", "regions", "indexes"])
         for (table, outcome) in self.tables {
             let isEverywhere = table.regions.count == self.regionCount && self.regionCount > 3
-            rows.row([
+            rows.addRow([
                 .plain(table.name), Self.cell(outcome),
                 .plain(
                     isEverywhere
@@ -126,16 +126,16 @@ struct TablesView {
                 .plain(Self.indexes(of: table).joined(separator: " ")),
             ])
         }
-        var remarks = ReportTable(indent: 2)
-        for line in Self.remarks(self.notes, self.tables.map(\.0)) { remarks.row([.dim(line)]) }
-        return rows.rendered(style) + remarks.rendered(style)
+        var footer = ReportTable(indent: 2)
+        for line in Self.noteLines(self.notes, self.tables.map(\.0)) { footer.addRow([.dim(line)]) }
+        return rows.rendered(style) + footer.rendered(style)
     }
 
     /// Returns the notes, and a line that lists the ignored members with their tables.
-    static func remarks(_ notes: [String], _ tables: [TableDescription]) -> [String] {
+    static func noteLines(_ notes: [String], _ tables: [TableCreationPlan]) -> [String] {
         var (members, owners) = ([String](), [String: [String]]())
         for table in tables {
-            for member in table.leftOut {
+            for member in table.ignoredMembers {
                 if owners[member] == nil { members.append(member) }
                 owners[member, default: []].append(table.name)
             }
@@ -143,35 +143,35 @@ struct TablesView {
         let ignored = members.map { member in
             let names = owners[member] ?? []
             return Escape.terminal(member)
-                + (names.count == tables.count ? "" : " (\(self.some(names)))")
+                + (names.count == tables.count ? "" : " (\(self.abbreviatedList(names)))")
         }
         let last = "ignored (no effect in Atoll): " + ignored.joined(separator: ", ")
         return notes.map { Escape.terminal($0, max: 1_000) } + (ignored.isEmpty ? [] : [last])
     }
 
-    /// The first few of some names.
-    static func some(_ names: [String]) -> String {
+    /// Lists the first few names and counts the rest.
+    static func abbreviatedList(_ names: [String]) -> String {
         let more = names.count > 4 ? " and \(names.count - 3) more" : ""
         return names.prefix(more.isEmpty ? 4 : 3).joined(separator: ", ") + more
     }
 
-    private static func cell(_ outcome: TableMaker.Outcome) -> TableCell {
+    private static func cell(_ outcome: TableCreator.Outcome) -> TableCell {
         switch outcome {
-        case .made: .good("created")
-        case .isThere: .dim("exists")
+        case .created: .good("created")
+        case .alreadyExists: .dim("exists")
         case .extended(let regions): .good("added in " + regions.joined(separator: " "))
         }
     }
 
-    private static func word(_ outcome: TableMaker.Outcome) -> String {
+    private static func jsonName(_ outcome: TableCreator.Outcome) -> String {
         switch outcome {
-        case .made: "made"
-        case .isThere: "there"
+        case .created: "made"
+        case .alreadyExists: "there"
         case .extended: "extended"
         }
     }
 
-    private static func indexes(of table: TableDescription) -> [String] {
+    private static func indexes(of table: TableCreationPlan) -> [String] {
         ["LocalSecondaryIndexes", "GlobalSecondaryIndexes", "VectorIndexes"].flatMap { kind in
             table.request.list(kind).compactMap { $0["IndexName"]?.string }
         }
@@ -183,10 +183,10 @@ struct TablesView {
                 self.tables.map { table, outcome in
                     [
                         "name": .string(table.name),
-                        "result": .string(Self.word(outcome)),
+                        "result": .string(Self.jsonName(outcome)),
                         "regions": .array(table.regions.map { .string($0) }),
                         "indexes": .array(Self.indexes(of: table).map { .string($0) }),
-                        "leftOut": .array(table.leftOut.map { .string($0) }),
+                        "leftOut": .array(table.ignoredMembers.map { .string($0) }),
                     ]
                 }
             ),

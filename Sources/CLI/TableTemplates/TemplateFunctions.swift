@@ -44,7 +44,7 @@ struct TemplateFunctions {
         self.hasOptions = hasOptions
     }
 
-    /// Adds the definitions of a template's section, such as `Parameters`.
+    /// Adds the definitions of a template's section, such as `AuditParameters`.
     mutating func declare(_ entries: [YAMLEntry], as section: String) {
         for entry in entries {
             switch section {
@@ -64,7 +64,7 @@ struct TemplateFunctions {
     }
 
     /// Returns the value given for a name, and records the use.
-    mutating func given(_ name: String) -> String? {
+    mutating func lookUpOverride(_ name: String) -> String? {
         self.used.insert(name)
         return self.given[name]
     }
@@ -80,20 +80,20 @@ struct TemplateFunctions {
             throw Failure(node, "intrinsic functions are circular or too complex")
         }
         if let text = node.text {
-            if text.hasPrefix("{{resolve:") { return node.with(try self.named(text, at: node)) }
+            if text.hasPrefix("{{resolve:") { return node.with(try self.resolveExternalName(text, at: node)) }
             return node.isNull ? nil : self.service == nil ? node : try self.expanded(node)
         }
         guard let call = node.call else { return node }
         switch call.key {
-        case "Ref": return try self.reference(try self.text(call.value), at: call.value)
+        case "Ref": return try self.evaluateRef(try self.text(call.value), at: call.value)
         case "Fn::If":
             let parts = try self.arguments(of: call, count: 3...3)
             let holds =
                 parts[0].call == nil
-                ? try self.holds(try self.text(parts[0]), at: call.value)
+                ? try self.evaluateCondition(try self.text(parts[0]), at: call.value)
                 : try self.isTrue(parts[0])
             return try self.value(holds ? parts[1] : parts[2])
-        case "Fn::FindInMap": return try self.found(call)
+        case "Fn::FindInMap": return try self.evaluateFindInMap(call)
         case "Fn::Split":
             let parts = try self.arguments(of: call, count: 2...2)
             let (separator, text) = (try self.text(parts[0]), try self.text(parts[1]))
@@ -113,7 +113,7 @@ struct TemplateFunctions {
 
     private mutating func text(of call: YAMLEntry) throws(Failure) -> String {
         switch call.key {
-        case "Fn::Sub": return try self.substituted(call)
+        case "Fn::Sub": return try self.evaluateSub(call)
         case "Fn::Join":
             let parts = try self.arguments(of: call, count: 2...2)
             var texts: [String] = []
@@ -128,10 +128,10 @@ struct TemplateFunctions {
             } else {
                 words = [try self.text(call.value)]
             }
-            return try self.named(words.joined(separator: "."), at: call.value)
+            return try self.resolveExternalName(words.joined(separator: "."), at: call.value)
         case "Fn::Length": return String(try self.elements(call.value).count)
         case "Fn::ImportValue":
-            return try self.named(try self.text(call.value), at: call.value)
+            return try self.resolveExternalName(try self.text(call.value), at: call.value)
         case "Fn::Equals", "Fn::And", "Fn::Or", "Fn::Not":
             return try self.isTrue(YAMLNode(line: call.line, content: .mapping([call])))
                 ? "true" : "false"
@@ -174,52 +174,52 @@ struct TemplateFunctions {
 
     // MARK: Names
 
-    /// Resolves a name that is no parameter: a resource, its attribute, or an export.
-    private mutating func named(_ name: String, at node: YAMLNode) throws(Failure) -> String {
-        if let text = self.given(name) { return text }
+    /// Resolves a name that is not a parameter: a resource, its attribute or an export.
+    private mutating func resolveExternalName(_ name: String, at node: YAMLNode) throws(Failure) -> String {
+        if let text = self.lookUpOverride(name) { return text }
         let id = name.hasSuffix(".Arn") ? String(name.dropLast(4)) : name
         guard let resource = self.resources[id], TableFileReader.isTable(resource) else {
-            throw Failure(node, "\(name) can be resolved only on AWS; \(self.advice(name))")
+            throw Failure(node, "\(name) can be resolved only on AWS; \(self.missingValueHint(name))")
         }
         try self.spend(resource.entries.count, at: node)
-        var table = self.given(id)
+        var table = self.lookUpOverride(id)
         if table == nil, let properties = resource["Properties"],
             let name = try self.value(properties)?["TableName"]
         {
             table = try self.value(name)?.text
         }
         guard id != name else { return table ?? id }
-        let region = try self.reference("AWS::Region", at: node)?.text ?? ""
-        return TableDescription.arn(of: table ?? id, in: region)
+        let region = try self.evaluateRef("AWS::Region", at: node)?.text ?? ""
+        return TableCreationPlan.arn(of: table ?? id, in: region)
     }
 
     /// Returns the fix for a name without a value.
-    func advice(_ name: String) -> String {
+    func missingValueHint(_ name: String) -> String {
         self.hasOptions
             ? "set it: --parameter \(Escape.shell(name + "=VALUE"))" : "write its value in the file"
     }
 
-    private mutating func reference(_ name: String, at node: YAMLNode) throws(Failure) -> YAMLNode?
+    private mutating func evaluateRef(_ name: String, at node: YAMLNode) throws(Failure) -> YAMLNode?
     {
         if name == "AWS::NoValue" { return nil }
         let parameter = self.parameters[name]
         try self.spend(parameter?.entries.count ?? 0, at: node)
         let type = parameter?["Type"]?.text ?? "String"
-        var text = self.given(name) ?? self.known[name]
+        var text = self.lookUpOverride(name) ?? self.known[name]
         if text == nil, let parameter {
             guard !type.hasPrefix("AWS::SSM::") else {
                 let cause = "parameter \(name) comes from SSM Parameter Store"
-                throw Failure(node, "\(cause); \(self.advice(name))")
+                throw Failure(node, "\(cause); \(self.missingValueHint(name))")
             }
             guard let value = parameter["Default"] else {
                 let choices = parameter["AllowedValues"]?.elements.prefix(20).compactMap(\.text)
                 let allowed = choices.map { " (\($0.joined(separator: ", ")))" } ?? ""
                 let cause = "parameter \(name) has no default"
-                throw Failure(node, "\(cause); \(self.advice(name))\(allowed)")
+                throw Failure(node, "\(cause); \(self.missingValueHint(name))\(allowed)")
             }
             text = try self.text(value)
         }
-        guard let text else { return node.with(try self.named(name, at: node)) }
+        guard let text else { return node.with(try self.resolveExternalName(name, at: node)) }
         try self.spend(text.utf8.count, at: node)
         guard type.contains("List<") || type.contains("CommaDelimitedList") else {
             return node.with(text)
@@ -238,7 +238,7 @@ struct TemplateFunctions {
             ? [text[...]] : text.split(separator: separator, omittingEmptySubsequences: false)
     }
 
-    private mutating func found(_ call: YAMLEntry) throws(Failure) -> YAMLNode? {
+    private mutating func evaluateFindInMap(_ call: YAMLEntry) throws(Failure) -> YAMLNode? {
         let parts = try self.arguments(of: call, count: 3...4)
         var keys: [String] = []
         for part in parts.prefix(3) { keys.append(try self.text(part)) }
@@ -252,8 +252,9 @@ struct TemplateFunctions {
         throw Failure(call.value, "Mappings have no \(path)")
     }
 
-    /// `Fn::Sub`: `${Name}` and `${Name.Attribute}` in a text; `${!Name}` stays, without its sign.
-    private mutating func substituted(_ call: YAMLEntry) throws(Failure) -> String {
+    /// Evaluates `Fn::Sub`, expanding `${Name}` and `${Name.Attribute}`; `${!Name}` yields
+    /// `${Name}`.
+    private mutating func evaluateSub(_ call: YAMLEntry) throws(Failure) -> String {
         var (template, values) = (call.value, [YAMLEntry]())
         if case .sequence(let parts) = call.value.content {
             guard parts.count == 2 else {
@@ -274,7 +275,7 @@ struct TemplateFunctions {
             } else if let value = values.first(where: { $0.key == name })?.value {
                 result += try self.text(value)
             } else {
-                guard let text = try self.reference(name, at: call.value)?.text else {
+                guard let text = try self.evaluateRef(name, at: call.value)?.text else {
                     throw Failure(call.value, "expected a string for ${\(name)}")
                 }
                 result += text
@@ -287,7 +288,7 @@ struct TemplateFunctions {
     // MARK: Conditions
 
     /// Whether a condition of the template holds.
-    mutating func holds(_ name: String, at node: YAMLNode) throws(Failure) -> Bool {
+    mutating func evaluateCondition(_ name: String, at node: YAMLNode) throws(Failure) -> Bool {
         guard let condition = self.conditions[name] else {
             throw Failure(node, "the template has no condition \(name)")
         }
@@ -303,7 +304,7 @@ struct TemplateFunctions {
         try self.spend(32, at: node)
         guard let call = node.call else { return try self.text(node).lowercased() == "true" }
         switch call.key {
-        case "Condition": return try self.holds(try self.text(call.value), at: call.value)
+        case "Condition": return try self.evaluateCondition(try self.text(call.value), at: call.value)
         case "Fn::Equals":
             let parts = try self.arguments(of: call, count: 2...2)
             return try self.text(parts[0]) == self.text(parts[1])

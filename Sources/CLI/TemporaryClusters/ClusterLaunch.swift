@@ -36,12 +36,12 @@ public struct ClusterLaunch {
     }
 
     func arguments(portOffset: Int) -> [String] {
-        var words = [
+        var arguments = [
             "up", self.topologyFile, "--cluster", self.name, "--fresh", "--port-offset",
             "\(portOffset)", "--die-with-parent",
         ]
-        if self.isRecorded { words += ["--record", self.record] }
-        if self.isImmediate { words.append("--immediate") }
-        return words + self.options
+        if self.isRecorded { arguments += ["--record", self.record] }
+        if self.isImmediate { arguments.append("--immediate") }
+        return arguments + self.options
     }
 }

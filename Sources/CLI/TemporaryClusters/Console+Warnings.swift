@@ -11,7 +11,7 @@ extension Console {
         )
     }
 
-    func noteDifferences(from emulator: Emulator) {
+    func warnOfDifferences(from emulator: Emulator) {
         self.error(
             "note: tests that rely on these details of \(emulator.title) fail even with --like",
             hint:

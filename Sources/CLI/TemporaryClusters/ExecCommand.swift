@@ -87,7 +87,7 @@ import Topology
     )
         async throws(ClusterError) -> Int32
     {
-        for number in Inheritance.stopSignals {
+        for number in InheritedProcessState.stopSignals {
             _ = try? self.loop.onSignal(number) { self.handle(signal: number) }
         }
         let temporary = try await self.start(topology, like: emulator, port: port)
@@ -124,7 +124,7 @@ import Topology
         if status <= 128, await cluster.isUnused(since: before) {
             self.console.warnOfNoRequests()
         } else if let emulator, (1...128).contains(status) {
-            self.console.noteDifferences(from: emulator)
+            self.console.warnOfDifferences(from: emulator)
         }
         Files.write(Array(await temporary.stop().utf8), to: STDERR_FILENO)
         return status
@@ -153,14 +153,14 @@ import Topology
     }
 
     private func checkIsFree(_ port: UInt16?) async throws(ClusterError) {
-        guard let port, let taken = await PortCheck(on: self.loop).taken([(port, "--port")]).first
+        guard let port, let taken = await PortCheck(on: self.loop).conflicts([(port, "--port")]).first
         else { return }
         throw ClusterError(taken.text, hint: "Free the port, or choose another with --port.")
     }
 
     /// Returns the exit status as a shell would report it.
-    private func runProgram(_ words: [String], with variables: ClientEnvironment) async -> Int32 {
-        var program = ChildProcess.Command(words[0], Array(words.dropFirst()))
+    private func runProgram(_ arguments: [String], with variables: ClientEnvironment) async -> Int32 {
+        var program = ChildProcess.Command(arguments[0], Array(arguments.dropFirst()))
         program.environment = variables.lines
         program.input = STDIN_FILENO
         program.ownSession = false

@@ -14,18 +14,18 @@ struct ExecEnvironment {
 
     /// The variables for a cluster in `root`, which also has `atoll` in its folder `bin`.
     func variables(root: String) -> ClientEnvironment {
-        let access = Admittance(
+        let access = ClusterClientAccess(
             self.topology.security,
             directory: self.state.directory,
             read: fileBytes
         )
         let region = self.topology.region(self.topology.defaultRegion).name
-        var result = self.inherited.pointing(
-            to: access.address(self.state.gatewayPort),
+        var result = self.inherited.settingEndpoint(
+            access.address(self.state.gatewayPort),
             region: self.isWrapped ? self.state.regions[0].name : region
         )
         if !self.keepsCredentials {
-            result = access.granted(to: result.withDummyKey.withoutCredentialProviders(in: root))
+            result = access.addingCredentials(to: result.withDummyKey.withoutCredentialProviders(in: root))
         } else if self.inherited.realCredentialSource != nil {
             result = self.restoring(["AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY"], in: result)
         }

@@ -6,8 +6,8 @@ import UserText
 
 /// A `java` command that serves `-jar DynamoDBLocal.jar` from Atoll and passes on all else.
 public enum JavaStandIn {
-    public static let all = CommandSpec.all(
-        in: """
+    public static let all = CommandSpec.parse(
+        """
             (stand-in): write a java command that serves DynamoDBLocal.jar from a cluster
             FOLDER: the folder for the command, which belongs first on the PATH
             --endpoint URL: the cluster's shared endpoint on this machine (required)
@@ -26,13 +26,13 @@ public enum JavaStandIn {
         }
         let ports = [endpoint, try command.port("--port")].compactMap { $0 }
         try self.install(in: Files.absolute(command.positionals[0]), clusterPorts: ports)
-        return ExitCode.done
+        return ExitCode.success
     }
 
     /// Writes `folder/java`, which forwards to the first of the ports that the cluster serves.
     public static func install(in folder: String, clusterPorts: [UInt16]) throws(ClusterError) {
         let local =
-            [Program.ownPath, "local", "--like", "dynamodb-local", "--stand-in", folder]
+            [AtollBinary.ownPath, "local", "--like", "dynamodb-local", "--stand-in", folder]
             + clusterPorts.flatMap { ["--cluster-port", "\($0)"] }
         let script = """
             #!/bin/sh

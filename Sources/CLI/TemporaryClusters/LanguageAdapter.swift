@@ -47,7 +47,7 @@ public enum LanguageAdapter: String, CaseIterable, Sendable {
         return Self(rawValue: name)
     }
 
-    /// A launcher's later words decide, and if those name no program, the files of the project.
+    /// Detects the adapter from the program, a launcher's arguments, or else the project's files.
     private static func detected(for command: [String]) -> LanguageAdapter? {
         func name(_ path: some StringProtocol) -> String {
             String(path.split(separator: "/").last ?? "")
@@ -56,11 +56,11 @@ public enum LanguageAdapter: String, CaseIterable, Sendable {
         guard self.launchers.contains(first) || first.hasSuffix(".sh") else {
             return self.allCases.first { $0.programs.contains(first) }
         }
-        let words = command.flatMap { $0.split { " ;&|()\n".contains($0) } }.filter {
+        let arguments = command.flatMap { $0.split { " ;&|()\n".contains($0) } }.filter {
             !$0.contains("=")
         }.map(name)
         // Earlier programs are likely to prepare the tests.
-        for word in words.reversed() {
+        for word in arguments.reversed() {
             if word == "pytest" { return nil }
             if let adapter = self.allCases.first(where: { $0.programs.contains(word) }) {
                 return adapter
@@ -91,7 +91,7 @@ public struct InstalledAdapter: Sendable {
         }
     }
 
-    /// The words to put before a command.
+    /// The arguments to put before a command.
     ///
     /// dash would drop variables such as `spring.profiles.active`, and `-p` skips `BASH_ENV`.
     public var launcher: [String] {

@@ -10,10 +10,10 @@ import Primitives
 public import Topology
 import UserText
 
-/// The cluster of a run, its own or one that runs already, through the control API.
+/// A control API client for a run's cluster, which the run either started or found running.
 @MainLoop public final class RunCluster {
     public nonisolated let state: ClusterState
-    /// The parts of the record: clients first.
+    /// The files of the recorded history, with the clients' file first.
     public nonisolated let records: [String]
     private let http: HTTPClient
     public let loop: EventLoop
@@ -26,10 +26,10 @@ import UserText
         on loop: EventLoop,
         _ process: ChildProcess? = nil
     ) {
-        state.mindItsInside()
+        state.restrictConnectionsIfClosed()
         self.state = state
         self.records =
-            [recording.clients] + state.nodes.map { recording.part(of: $0.name) }
+            [recording.clients] + state.nodes.map { recording.partPath(of: $0.name) }
         self.http = HTTPClient(loop)
         self.loop = loop
         self.process = process
@@ -37,10 +37,10 @@ import UserText
 
     public var isOwn: Bool { self.process != nil }
 
-    /// Its own cluster has ended, which nobody asked for before the run's end.
+    /// Whether the run's own cluster has exited unexpectedly.
     public var isGone: Bool { self.process.map { !ProcessTable.isAlive($0.pid) } ?? false }
 
-    // MARK: One of its own
+    // MARK: Starting a cluster
 
     private static let attemptsMax = 5
     private static let startNanoseconds: UInt64 = 70_000_000_000
@@ -58,7 +58,7 @@ import UserText
             do throws(ClusterError) {
                 return try await self.start(topology, launch, at: free, on: loop)
             } catch {
-                // Somebody may have been quicker.
+                // Another process may have taken the ports.
                 last = error
                 offset = free + 500
             }
@@ -74,11 +74,11 @@ import UserText
     ) async throws(ClusterError) -> RunCluster {
         let log = open(launch.log, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0o644)
         defer { close(log) }
-        let words = launch.arguments(portOffset: offset) + ["--time", topology.tables.time.text]
+        let arguments = launch.arguments(portOffset: offset) + ["--time", topology.tables.time.text]
         let environment = ClientEnvironment.current.setting(["ATOLL_DIR": launch.root])
         let command = ChildProcess.Command(
-            Program.ownPath,
-            words,
+            AtollBinary.ownPath,
+            arguments,
             environment: environment.lines,
             output: log
         )
@@ -89,10 +89,10 @@ import UserText
         } catch {
             throw ClusterError(error.description, hint: "")
         }
-        let place = ClusterDirectory(path: "\(launch.root)/\(launch.name)")
+        let directory = ClusterDirectory(path: "\(launch.root)/\(launch.name)")
         let deadline = loop.now + Self.startNanoseconds
         while !hasEnded, loop.now < deadline {
-            if let state = ClusterState.read(from: place), state.phase == .ready {
+            if let state = ClusterState.read(from: directory), state.phase == .ready {
                 return RunCluster(state, Recording(launch.record), on: loop, process)
             }
             await loop.sleep(milliseconds: 20)
@@ -100,7 +100,7 @@ import UserText
         if !hasEnded {
             try? process.kill(SIGTERM)
             throw ClusterError(
-                "the cluster was not ready after \(Figures.duration(Self.startNanoseconds))",
+                "the cluster was not ready after \(DisplayFormat.duration(Self.startNanoseconds))",
                 hint: "Check free disk space (df -h "
                     + "\(Escape.shell(Files.directory(of: launch.log)))) and the "
                     + "log: \(launch.log)"
@@ -110,7 +110,8 @@ import UserText
         throw ClusterError.failedStart(text, log: launch.log)
     }
 
-    /// Ends it in good order, so that its record has its end; one that is not its own goes on.
+    /// Stops the run's own cluster gracefully, so that its history is complete; others keep
+    /// running.
     public func stop() async {
         guard let process = self.process else { return }
         try? process.kill(SIGTERM)
@@ -121,16 +122,16 @@ import UserText
         try? process.kill(SIGKILL)
     }
 
-    // MARK: One that runs
+    // MARK: Using a running cluster
 
-    /// A cluster that somebody started with a record.
+    /// Connects to a running cluster, which must be recording its history.
     public static func running(
         _ name: String?,
         on loop: EventLoop
     ) async throws(ClusterError) -> RunCluster {
         let state = try ClusterDirectory.running(named: name)
-        let answer = await self.gatewayStatus(state, HTTPClient(loop))
-        guard let file = answer?.history?.file else {
+        let response = await self.gatewayStatus(state, HTTPClient(loop))
+        guard let file = response?.history?.file else {
             throw ClusterError(
                 "\(state.name) is not recording, so nothing can be measured",
                 hint: "Start it with a recording: atoll up --record FOLDER"
@@ -139,7 +140,7 @@ import UserText
         return RunCluster(state, Recording(clients: file), on: loop)
     }
 
-    // MARK: Asking
+    // MARK: Requests
 
     private static func gatewayStatus(
         _ state: ClusterState,
@@ -176,12 +177,12 @@ import UserText
 
     private func send(_ request: HTTPClient.Request) async throws(ClusterError) -> JSONValue {
         switch await self.http.send(request) {
-        case .success(let answer) where answer.status == 200: return answer.json ?? .null
-        case .success(let answer):
+        case .success(let response) where response.status == 200: return response.json ?? .null
+        case .success(let response):
             throw ClusterError(
-                (answer.json?["error"] ?? answer.json?["message"])?.string
-                    ?? "the cluster returned HTTP \(answer.status)",
-                hint: answer.json?["hint"]?.string ?? ""
+                (response.json?["error"] ?? response.json?["message"])?.string
+                    ?? "the cluster returned HTTP \(response.status)",
+                hint: response.json?["hint"]?.string ?? ""
             )
         case .failure(let failure):
             throw ClusterError("the cluster did not respond: \(failure.description)", hint: "")
@@ -209,7 +210,7 @@ import UserText
     }
 
     /// Shows a run on the dashboard; returns the HTTP status, or nil without a response.
-    public func show(_ progress: SupervisorAPI.ExperimentProgress) async -> Int? {
+    public func publishProgress(_ progress: SupervisorAPI.ExperimentProgress) async -> Int? {
         let request = SupervisorAPI.showExperiment
             .request(progress, port: self.port, timeoutMilliseconds: 1_000)
         return try? await self.http.send(request).get().status
@@ -229,25 +230,25 @@ import UserText
     }
 
     /// Whether a request is at a node or delayed by a fault; false if the gateway does not respond.
-    public func isAsked() async -> Bool {
+    public func hasRequestsInFlight() async -> Bool {
         guard let status = await Self.gatewayStatus(self.state, self.http) else { return false }
         return status.regions.contains { region in
             (region.lateRequests ?? 0) > 0 || region.nodes.contains { $0.asked > 0 }
         }
     }
 
-    /// What it showed in the last seconds, as JSON; nil when it does not tell.
-    public func film(lastSeconds seconds: UInt64) async -> [UInt8]? {
-        await self.body(SupervisorAPI.film, .init { $0.last = seconds })
+    /// Returns the last seconds of the timeline as JSON; nil if the cluster does not respond.
+    public func timeline(lastSeconds seconds: UInt64) async -> [UInt8]? {
+        await self.body(SupervisorAPI.timeline, .init { $0.last = seconds })
     }
 
-    /// What its tables are used for counts from now on.
-    public func beginTraffic() async {
+    /// Starts the period over which table usage is measured.
+    public func startTrafficMeasurement() async {
         self.trafficSince = self.loop.now
         _ = try? await self.call(SupervisorAPI.collectUsage, timeoutMilliseconds: 10_000)
     }
 
-    /// What its tables were used for, likewise.
+    /// Returns the tables' usage in that period as JSON; nil if the cluster does not respond.
     public func traffic() async -> [UInt8]? {
         let elapsed = (self.loop.now - self.trafficSince) / 1_000_000
         return await self.body(SupervisorAPI.traffic, .init { $0.lastMs = elapsed })
@@ -259,7 +260,7 @@ import UserText
         _ request: Request
     ) async -> [UInt8]? {
         let request = route.request(request, port: self.port, timeoutMilliseconds: 10_000)
-        let answer = try? await self.http.send(request).get()
-        return answer?.status == 200 ? answer?.body : nil
+        let response = try? await self.http.send(request).get()
+        return response?.status == 200 ? response?.body : nil
     }
 }

@@ -112,7 +112,7 @@ public import Topology
     static func makeRoot(_ name: String, on loop: EventLoop) throws(ClusterError) -> String {
         let root = try Files.createTemporaryDirectory(name)
         self.removeAfterExit(root, on: loop)
-        guard mkdir(root + "/bin", 0o755) == 0, symlink(Program.ownPath, root + "/bin/atoll") == 0
+        guard mkdir(root + "/bin", 0o755) == 0, symlink(AtollBinary.ownPath, root + "/bin/atoll") == 0
         else { throw ClusterError(FileError("write", root + "/bin")) }
         return root
     }

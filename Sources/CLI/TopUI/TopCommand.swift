@@ -6,8 +6,8 @@ import Glibc
 
 /// `atoll top`: a cluster in a terminal, live, or once as text.
 public enum TopCommand {
-    public static let all = CommandSpec.all(
-        in: """
+    public static let all = CommandSpec.parse(
+        """
             top: monitor the cluster in the terminal, and inject faults with single keys
             --once: print one screen as text and exit (the default without a terminal)
             \(CommonOptions.cluster)
@@ -21,7 +21,7 @@ public enum TopCommand {
     )
 
     public static func run(_ command: ParsedCommand, _ console: Console) throws -> Int32 {
-        if command.spec.name == Guardian.command { return Guardian.run(command) }
+        if command.spec.name == TerminalRestorer.command { return TerminalRestorer.run(command) }
         let cluster = try ClusterDirectory.running(named: command.value("--cluster"))
         if !command.has("--once"), let size = TerminalDevice.size, !Self.isDumb,
             isatty(STDIN_FILENO) == 1, let modes = TerminalModes(of: STDIN_FILENO)
@@ -29,7 +29,7 @@ public enum TopCommand {
             return try Self.show(cluster, modes, size, isColored: console.style.isColored)
         }
         console.print(try Self.text(of: cluster, width: console.style.width))
-        return ExitCode.done
+        return ExitCode.success
     }
 
     private static func show(
@@ -39,9 +39,9 @@ public enum TopCommand {
         isColored: Bool
     ) throws(ClusterError) -> Int32 {
         let failure = try MainLoop.run { loop -> ClusterError? in
-            var film = FilmCopy()
-            film.title = cluster.name
-            var screen = TopScreen(film: film, size: size, now: 0)
+            var timeline = TimelineMirror()
+            timeline.title = cluster.name
+            var screen = TopScreen(timeline: timeline, size: size, now: 0)
             screen.charset = Self.charset
             let terminal = TerminalDevice(modes, isColored: isColored, on: loop)
             let view = TopView(TopState(screen), cluster, terminal, on: loop)
@@ -53,24 +53,24 @@ public enum TopCommand {
             }
         }
         if let failure { throw failure }
-        return ExitCode.done
+        return ExitCode.success
     }
 
-    /// All that there is to see, once.
+    /// Returns one snapshot of the screen as plain text.
     private static func text(
         of cluster: ClusterState,
         width: Int?
     ) throws(ClusterError) -> String {
         let json = try ControlClient(cluster: cluster)
-            .call(SupervisorAPI.film, .init { $0.last = 600 }).json
-        guard let film = FilmCopy(json) else {
+            .call(SupervisorAPI.timeline, .init { $0.last = 600 }).json
+        guard let timeline = TimelineMirror(json) else {
             throw ClusterError(
                 "the supervisor returned no valid timeline",
                 hint: "Restart the cluster."
             )
         }
         let columns = min(max(width ?? 100, TopScreen.sizeMin.columns), TopScreen.columnsWide - 1)
-        return TopScreen.still(film, columns: columns, charset: Self.charset).frame.text
+        return TopScreen.snapshot(timeline, columns: columns, charset: Self.charset).frame.text
     }
 
     // MARK: The terminal's kind
@@ -79,7 +79,7 @@ public enum TopCommand {
         getenv(name).map { String(cString: $0) }.flatMap { $0.isEmpty ? nil : $0 }
     }
 
-    /// It cannot draw one text over another.
+    /// Whether the terminal lacks cursor movement.
     private static var isDumb: Bool { ["dumb", nil].contains(Self.variable("TERM")) }
 
     private static var charset: Charset {

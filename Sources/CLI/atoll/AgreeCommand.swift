@@ -53,11 +53,11 @@ enum AgreeCommand {
         for line in lines {
             let status = try self.execute(line, console)
             // An interrupted run is inconclusive, so Ctrl-C also ends the series.
-            if status == ExitCode.undecided { return status }
-            if status != ExitCode.done { failures += 1 }
+            if status == ExitCode.inconclusive { return status }
+            if status != ExitCode.success { failures += 1 }
         }
-        console.print("\(lines.count - failures) of \(Figures.count(lines.count, "run")) passed\n")
-        return failures == 0 ? ExitCode.done : ExitCode.failed
+        console.print("\(lines.count - failures) of \(DisplayFormat.count(lines.count, "run")) passed\n")
+        return failures == 0 ? ExitCode.success : ExitCode.failed
     }
 
     private static func simulation(of experiment: String, seed: UInt64) throws -> String {
@@ -67,15 +67,15 @@ enum AgreeCommand {
         // A simulated experiment cannot add a replica, but the simulator's rejoin fault does. Only
         // seeds that leave a region without clients schedule it, so take the next such seed.
         let line = "sim --shape 2x3 --tables plain --faults rejoin --for 10s --rate 50"
-        let given = try SimOptions(self.parse(line)).given
+        let given = try SimOptions(self.parse(line)).overrides
         var seed = seed
-        while Swarm.scenario(seed: seed, given).faults.isEmpty { seed &+= 1 }
+        while ScenarioGenerator.scenario(seed: seed, given).faults.isEmpty { seed &+= 1 }
         return "\(line) --seed \(seed)"
     }
 
     private static func parse(_ line: String) throws -> ParsedCommand {
-        let words = line.split(separator: " ").map(String.init)
-        guard case .run(let command) = try ArgumentParser(commands: Atoll.commands).parse(words)
+        let arguments = line.split(separator: " ").map(String.init)
+        guard case .run(let command) = try ArgumentParser(commands: Atoll.commands).parse(arguments)
         else { preconditionFailure("a scenario never requests help") }
         return command
     }

@@ -22,14 +22,14 @@ import TableTemplates
 import TemporaryClusters
 import TopUI
 
-/// The one binary: commands for people and programs, and the processes of a cluster.
+/// The single binary, which provides the CLI and all processes of a cluster.
 @main enum Atoll {
     static let version = "0.1.0"
 
     private typealias Run = (ParsedCommand, Console) throws -> Int32
 
-    /// Every command, beside what carries it out.
-    private static var doors: [(commands: [CommandSpec], run: Run)] {
+    /// Every command, with the function that executes it.
+    private static var handlers: [(commands: [CommandSpec], run: Run)] {
         [
             (
                 CommandCatalog.all,
@@ -52,13 +52,13 @@ import TopUI
             (TablesCommand.all, TablesCommand.run),
             (SimCommand.all, SimCommand.run),
             (ReplayCommand.all, ReplayCommand.run),
-            (CheckCommand.all, CheckCommand.run),
+            (HistoryCheckCommand.all, HistoryCheckCommand.run),
             (SnapshotCommands.all, { try SnapshotCommands.run($0, $1, .stores) }),
-            (PorterCommands.all, PorterCommands.run),
-            (LocksmithCommands.all, LocksmithCommands.run),
+            (DataTransferCommands.all, DataTransferCommands.run),
+            (AccessControlCommands.all, AccessControlCommands.run),
             (ManifestCommands.all, ManifestCommands.run),
             (AgentCommand.all, { command, _ in try AgentCommand.run(command) }),
-            (OwnCommands.all, OwnCommands.run),
+            (AboutCommands.all, AboutCommands.run),
             (NodeCommand.all, NodeCommand.run),
             (GatewayCommand.all, GatewayCommand.run),
             (DaxNodeCommand.all, DaxNodeCommand.run),
@@ -69,43 +69,43 @@ import TopUI
     /// The commands that start no task, and so need no atomic reference counts.
     private static let synchronousCommands = ["node", "gateway", "sim"]
 
-    static var commands: [CommandSpec] { self.doors.flatMap(\.commands) }
+    static var commands: [CommandSpec] { self.handlers.flatMap(\.commands) }
 
     static func main() {
-        Inheritance.openStandardStreams()
+        InheritedProcessState.openStandardStreams()
         self.findHome()
         let console = Console()
-        exit(console.exitCode(after: self.run(Inheritance.words, console)))
+        exit(console.exitCode(after: self.run(InheritedProcessState.arguments, console)))
     }
 
     /// An installed program has its topologies and experiments in `../share/atoll`.
     private static func findHome() {
-        let home = Files.directory(of: Files.withoutLinks("/proc/self/exe")) + "/../share/atoll"
-        if Files.isDirectory(home) { setenv("ATOLL_HOME", Files.withoutLinks(home), 0) }
+        let home = Files.directory(of: Files.resolvingSymlinks("/proc/self/exe")) + "/../share/atoll"
+        if Files.isDirectory(home) { setenv("ATOLL_HOME", Files.resolvingSymlinks(home), 0) }
     }
 
-    /// The one place where errors become words and exit statuses.
-    private static func run(_ words: [String], _ console: Console) -> Int32 {
+    /// Runs a command line, converting all errors to messages and exit statuses.
+    private static func run(_ arguments: [String], _ console: Console) -> Int32 {
         do {
             let help = HelpText(commands: self.commands, style: console.style)
             let parser = ArgumentParser(commands: self.commands)
-            switch try parser.parse(LocalCommand.normalized(words), warn: { console.error($0) }) {
+            switch try parser.parse(LocalCommand.normalized(arguments), warn: { console.error($0) }) {
             case .help(let path): console.print(try help.text(for: path))
-            case .manual(let path): console.print(try help.text(for: path, isWhole: true))
+            case .manual(let path): console.print(try help.text(for: path, isFull: true))
             case .run(let command):
-                ClusterSearch.follow(command, console)
+                ClusterSearch.locateCluster(command, console)
                 if self.synchronousCommands.contains(command.spec.name) { atoll_forgo_tasks() }
-                let door = self.doors.first {
+                let handler = self.handlers.first {
                     $0.commands.contains { $0.path == command.spec.path }
                 }
-                return try door!.run(command, console)
+                return try handler!.run(command, console)
             }
-            return ExitCode.done
+            return ExitCode.success
         } catch let error as UsageError {
             console.error(error.message, hint: error.hint)
-            return ExitCode.notUnderstood
+            return ExitCode.usageError
         } catch let error as ClusterError {
-            // Nobody reads, as behind `| head`: then there is nothing to say.
+            // An empty message means a closed pipe, as with `| head`, which needs no report.
             if !error.message.isEmpty { console.error(error.message, hint: error.hint) }
             return ExitCode.failed
         } catch {
@@ -117,7 +117,7 @@ import TopUI
 extension DataReader {
     /// Reads the stores of this program's nodes.
     static let stores = DataReader(
-        charter: { StoppedNode.charter(in: $0) },
+        membership: { StoppedNode.membership(in: $0) },
         catalog: { (directory, keysFile) throws(ClusterError) in
             do throws(NodeHostError) {
                 let found = try StoppedNode.catalog(in: directory, keysFile: keysFile)
@@ -136,7 +136,7 @@ extension DataReader {
 }
 
 extension ParsedCommand {
-    /// The value of an option that the command cannot do without.
+    /// Returns the value of a required option.
     func required(_ name: String) throws(UsageError) -> String {
         guard let value = self.value(name) else {
             throw UsageError(

@@ -26,16 +26,16 @@ struct DatabaseFolders: DatabaseStore {
     func number(of identity: [UInt8]) throws(DatabaseError) -> Int {
         let owners = self.all.map { $0.path + "/owner" }
         do throws(FileError) {
-            for (number, file) in owners.enumerated() where !Files.isGone(file) {
+            for (number, file) in owners.enumerated() where !Files.isMissing(file) {
                 if try Files.read(file) == identity { return number }
             }
             // Only the main cluster passes data without an owner, from -sharedDb, to a new pair.
             for (number, directory) in self.all.enumerated()
-            where Files.isGone(owners[number])
-                && (number == 0 || Files.isGone(directory.nodesDirectory))
+            where Files.isMissing(owners[number])
+                && (number == 0 || Files.isMissing(directory.nodesDirectory))
             {
                 try Files.createDirectory(directory.path)
-                try Files.keep(identity, in: owners[number])
+                try Files.writeDurably(identity, to: owners[number])
                 return number
             }
         } catch {
@@ -55,13 +55,13 @@ struct DatabaseFolders: DatabaseStore {
     ) throws(DatabaseError) -> ChildProcess {
         let directory = self.directory(number)
         let path = directory.supervisorLog
-        var words = ["local", "-sharedDb", "--database", directory.path]
-        if self.delaysStatuses { words.append("-delayTransientStatuses") }
+        var arguments = ["local", "-sharedDb", "--database", directory.path]
+        if self.delaysStatuses { arguments.append("-delayTransientStatuses") }
         do throws(LoopError) {
             let log = try Files.openLog(path)
             defer { close(log) }
-            return try loop.spawn(ChildProcess.Command(Program.ownPath, words, output: log)) {
-                onExit(Self.failure("\(ChildProcess.end(status: $0, signal: $1)); see \(path)"))
+            return try loop.spawn(ChildProcess.Command(AtollBinary.ownPath, arguments, output: log)) {
+                onExit(Self.failure("\(ChildProcess.exitDescription(status: $0, signal: $1)); see \(path)"))
             }
         } catch {
             throw Self.failure(error.description)

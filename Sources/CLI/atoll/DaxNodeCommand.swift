@@ -1,10 +1,10 @@
 import CommandKit
 import DaxHost
 
-/// `atoll dax-node`: one node of a cache, until it is told to stop.
+/// `atoll dax-node`: runs one DAX node until it is stopped.
 enum DaxNodeCommand {
-    static let all = CommandSpec.all(
-        in: """
+    static let all = CommandSpec.parse(
+        """
             (dax-node): run one node of a DAX cluster ("atoll up" starts these)
             FILE: the cluster's nodes, ports and TTLs, as JSON
             --place N: index of the node to run (required)
@@ -14,16 +14,16 @@ enum DaxNodeCommand {
     )
 
     static func run(_ command: ParsedCommand, _ console: Console) throws -> Int32 {
-        guard let place = Int(try command.required("--place")) else {
+        guard let index = Int(try command.required("--place")) else {
             throw UsageError("--place takes a number", hint: "For example: --place 0")
         }
         do throws(CacheHostError) {
             try CacheProcess.run(
                 file: command.positionals[0],
-                place: place,
+                index: index,
                 diesWithParent: command.has("--die-with-parent")
             )
-            return ExitCode.done
+            return ExitCode.success
         } catch {
             throw ClusterError(
                 error.message,

@@ -8,10 +8,10 @@ import Primitives
 import Recorder
 import Topology
 
-/// `atoll gateway`: the endpoints of all regions, until it is told to stop.
+/// `atoll gateway`: serves the endpoints of all regions until it is stopped.
 enum GatewayCommand {
-    static let all = CommandSpec.all(
-        in: """
+    static let all = CommandSpec.parse(
+        """
             (gateway): run the gateway ("atoll up" starts it)
             --topology FILE: the topology (required)
             --record FOLDER: append to the recording in FOLDER
@@ -40,9 +40,9 @@ enum GatewayCommand {
     )
 
     static func run(_ command: ParsedCommand, _ console: Console) throws -> Int32 {
-        let files = Source(
+        let files = ConfigurationFiles(
             topology: try command.required("--topology"),
-            charter: command.value("--charter"),
+            membership: command.value("--charter"),
             portOffset: try command.portOffset(),
             routing: command.value("--global-endpoint")
         )
@@ -82,32 +82,32 @@ enum GatewayCommand {
             configuration.address = address
         }
         try self.serve(configuration, history, topology.security, command)
-        return ExitCode.done
+        return ExitCode.success
     }
 
-    /// The files that say whom the gateway serves.
-    private struct Source {
+    /// The files that define the gateway's regions and nodes.
+    private struct ConfigurationFiles {
         var topology: String
-        var charter: String?
+        var membership: String?
         var portOffset: Int
         var routing: String?
 
-        /// The topology is in the numbers of the data, by which stamps name regions.
+        /// Reads the topology with the membership's ids, by which timestamps identify regions.
         func read() throws(ClusterError) -> (
             topology: Topology, configuration: GatewayConfiguration
         ) {
             let topology: Topology
-            let charter: Charter
+            let membership: ClusterMembership
             do throws(TopologyError) {
                 // A cluster keeps its topology's file in a folder of the cluster's name.
                 let folder = self.topology.split(separator: "/").dropLast().last.map { String($0) }
                 var file = try Topology.load(nameOrPath: self.topology, defaultName: folder)
                 if let routing { file = try file.routing(by: routing, checksRegions: false) }
-                let told = try self.charter.map { (path) throws(TopologyError) in
-                    try Charter.load(path: path)
+                let stored = try self.membership.map { (path) throws(TopologyError) in
+                    try ClusterMembership.load(path: path)
                 }
-                charter = told ?? Charter(founding: file, cluster: file.name)
-                topology = file.numbered(by: charter)
+                membership = stored ?? ClusterMembership(bootstrapping: file, cluster: file.name)
+                topology = file.applying(membership)
             } catch {
                 throw ClusterError(
                     error.description,
@@ -115,7 +115,7 @@ enum GatewayCommand {
                 )
             }
             let ports = try ClusterPorts.checked(topology, offset: self.portOffset)
-            return (topology, GatewayCommand.configuration(topology, charter, ports))
+            return (topology, GatewayCommand.configuration(topology, membership, ports))
         }
     }
 
@@ -132,7 +132,7 @@ enum GatewayCommand {
                 try configuration.setRequestRules(rules)
             }
             if let orders = command.value("--routes") {
-                try configuration.routes?.setOrders(orders)
+                try configuration.routes?.setControls(orders)
             }
             try GatewayProcess.run(
                 configuration,
@@ -140,9 +140,9 @@ enum GatewayCommand {
                     guard let history else { return nil }
                     return try HistoryRecorder(history, on: loop)
                 },
-                door: { (loop) throws(LoopError) in
-                    guard security.hasDoor else { return nil }
-                    return try Doorkeeper(
+                authenticator: { (loop) throws(LoopError) in
+                    guard security.inspectsRequests else { return nil }
+                    return try IAMAuthenticator(
                         security,
                         keysFile: command.value("--keys") ?? "keys.json",
                         auditFile: command.value("--audit") ?? "audit.jsonl",
@@ -156,10 +156,10 @@ enum GatewayCommand {
         }
     }
 
-    /// The default region first, which also answers unsigned requests.
+    /// Builds the configuration with the default region first, which also serves unsigned requests.
     private static func configuration(
         _ topology: Topology,
-        _ charter: Charter,
+        _ membership: ClusterMembership,
         _ ports: ClusterPorts
     ) -> GatewayConfiguration {
         let others = topology.presentRegions.filter { $0.id != topology.defaultRegion }
@@ -174,7 +174,7 @@ enum GatewayCommand {
                         GatewayConfiguration.Node(
                             name: topology.node(id).name,
                             port: ports.clients[Int(id.index)],
-                            isLeaving: !charter.nodes[Int(id.index)].stays
+                            isLeaving: !membership.nodes[Int(id.index)].stays
                         )
                     }
                 )
@@ -185,14 +185,14 @@ enum GatewayCommand {
             .init($0, regions: topology.routedRegions, port: ports.global, dnsPort: ports.dns)
         }
         func targets(where isMeant: (ServiceOperation) -> Bool) -> Set<[UInt8]> {
-            Set(Registry.all.filter(isMeant).map { Array($0.target.utf8) })
+            Set(OperationRegistry.all.filter(isMeant).map { Array($0.target.utf8) })
         }
         configuration.operations = OperationKinds(
-            reads: targets { $0.need == .read },
-            writes: targets { $0.need == .write },
+            reads: targets { $0.accessKind == .read },
+            writes: targets { $0.accessKind == .write },
             statements: targets { $0.capacity == .statements }
         )
-        configuration.operations.ofBackups = targets(where: Registry.ofBackups.contains)
+        configuration.operations.backups = targets(where: OperationRegistry.backupServiceOperations.contains)
         configuration.operations.all = targets { _ in true }
         return configuration
     }

@@ -9,8 +9,8 @@ import Topology
 
 /// `atoll local`: translates DynamoDB Local's flags into a topology, then becomes `atoll up`.
 struct LocalCommand {
-    static let all = CommandSpec.all(
-        in: """
+    static let all = CommandSpec.parse(
+        """
             local: replace DynamoDB Local: one node in the foreground, with the same flags
             -port PORT: the port for requests (default 8000)
             -inMemory: discard the data on exit
@@ -36,10 +36,10 @@ struct LocalCommand {
     private let console: Console
 
     /// Rewrites `--port` to `-port` and so on, because DynamoDB Local accepts both spellings.
-    static func normalized(_ words: [String]) -> [String] {
-        guard words.first == "local" else { return words }
+    static func normalized(_ arguments: [String]) -> [String] {
+        guard arguments.first == "local" else { return arguments }
         let flags = Set(self.all.flatMap(\.options).map(\.name)).subtracting(["-help"])
-        return words.map { word in
+        return arguments.map { word in
             let name = String(word.prefix { $0 != "=" }.dropFirst())
             return word.hasPrefix("--") && flags.contains(name) ? String(word.dropFirst()) : word
         }
@@ -48,19 +48,19 @@ struct LocalCommand {
     static func run(_ command: ParsedCommand, _ console: Console) throws -> Int32 {
         if command.has("-help") {
             let help = HelpText(commands: self.all, style: console.style)
-            console.print(try help.text(for: command.spec.path, isWhole: true))
+            console.print(try help.text(for: command.spec.path, isFull: true))
         } else if command.has("-version") {
             console.print("atoll \(Atoll.version)\n")
         } else {
             let options = try LocalOptions(command)
             if let folder = command.value("--stand-in") {
                 let ports = command.values("--cluster-port").compactMap { UInt16($0) }
-                try StandInServer(options: options, folder: folder, clusterPorts: ports)
+                try DynamoDBLocalProxy(options: options, folder: folder, clusterPorts: ports)
                     .serve(console)
             }
             try LocalCommand(options: options, console: console).start()
         }
-        return ExitCode.done
+        return ExitCode.success
     }
 
     /// The gateway's part of this mode; nil if `atoll local` did not start the gateway.
@@ -79,14 +79,14 @@ struct LocalCommand {
         var ports = try self.choosePorts()
         try self.chooseRoot()
         let directory = ClusterDirectory(cluster: self.options.cluster)
-        let lock = try DirectoryLock.take(directory) {
+        let lock = try DirectoryLock.acquire(directory) {
             "atoll local -port \(self.options.port) -dbPath OTHER_FOLDER"
         }
         try self.waitForOrphans(in: directory)
         if self.options.compacts { try self.compactDatabases(of: directory) }
         let file = directory.path + "/local.yaml"
         // `--like moto` adds regions, which keep their data across restarts.
-        let stored = (try? Charter.load(path: directory.charterFile))?.regions ?? []
+        let stored = (try? ClusterMembership.load(path: directory.membershipFile))?.regions ?? []
         let regions =
             ["us-east-1"] + stored.filter { !$0.isGone && $0.name != "us-east-1" }.map(\.name)
         if self.options.emulator == .moto || regions.count > 1 {
@@ -98,21 +98,21 @@ struct LocalCommand {
         } catch {
             throw ClusterError(error)
         }
-        var words = [Program.ownPath, "up", file, "--cluster", self.options.cluster]
+        var arguments = [AtollBinary.ownPath, "up", file, "--cluster", self.options.cluster]
         if self.options.database == nil {
             for note in self.options.notes { self.console.print("  \(note)\n") }
-            words += ["--local", self.options.origins, "--listen", self.options.address.text]
-            words += ["--local-command", self.options.commandLine]
-            words += ["--local-banner", self.options.banner]
-            if let emulator = self.options.emulator { words += ["--like", emulator.rawValue] }
-            if self.options.delaysOnlyIndexes { words.append("--delay-indexes") }
-            if !self.options.isShared { words.append("--separate-databases") }
+            arguments += ["--local", self.options.origins, "--listen", self.options.address.text]
+            arguments += ["--local-command", self.options.commandLine]
+            arguments += ["--local-banner", self.options.banner]
+            if let emulator = self.options.emulator { arguments += ["--like", emulator.rawValue] }
+            if self.options.delaysOnlyIndexes { arguments.append("--delay-indexes") }
+            if !self.options.isShared { arguments.append("--separate-databases") }
         } else {
-            words.append("--die-with-parent")
+            arguments.append("--die-with-parent")
         }
-        lock.passOn()
-        execv(words[0], words.map { strdup($0) } + [nil])
-        throw ClusterError(FileError("run", words[0]))
+        lock.keepAcrossExec()
+        execv(arguments[0], arguments.map { strdup($0) } + [nil])
+        throw ClusterError(FileError("run", arguments[0]))
     }
 
     /// Checks the public port, and has the kernel pick the others so that no fixed port clashes.
@@ -121,7 +121,7 @@ struct LocalCommand {
         let isPublic = self.options.database == nil
         return try MainLoop.run { (loop) throws(ClusterError) in
             let fixed = isPublic ? [(port: port, purpose: "-port")] : []
-            if let taken = await PortCheck(on: loop).taken(fixed, at: address).first {
+            if let taken = await PortCheck(on: loop).conflicts(fixed, at: address).first {
                 let hint = "Free the port, or choose another with -port."
                 let check = " --listen must name an address of this machine."
                 let isUsual = ["127.0.0.1", "0.0.0.0"].contains(address.text)
@@ -170,11 +170,11 @@ struct LocalCommand {
         if self.options.isInMemory {
             let root = try TemporaryRoot.create()
             setenv("ATOLL_DIR", root.path, 1)
-            let place = root.isInMemory ? "in memory" : "on disk (/dev/shm has too little room)"
-            self.console.print("  the data is \(place) and is deleted on exit\n")
+            let location = root.isInMemory ? "in memory" : "on disk (/dev/shm has too little room)"
+            self.console.print("  the data is \(location) and is deleted on exit\n")
             return
         }
-        let folder = Files.withoutLinks(self.options.folder ?? ".")
+        let folder = Files.resolvingSymlinks(self.options.folder ?? ".")
         if self.options.folder != nil { setenv("ATOLL_DIR", folder + "/.atoll", 1) }
         let foreign = Files.names(in: folder).first {
             $0 == "shared-local-instance.db" || $0.hasSuffix(".db") && $0.contains("_" as Character)
@@ -190,7 +190,7 @@ struct LocalCommand {
     private func waitForOrphans(in directory: ClusterDirectory) throws(ClusterError) {
         guard let state = ClusterState.read(from: directory) else { return }
         let ports = state.nodes.filter { $0.pid != nil }.map { (port: $0.port, purpose: $0.name) }
-        _ = try MainLoop.run { loop in await PortCheck(on: loop).taken(ports) }
+        _ = try MainLoop.run { loop in await PortCheck(on: loop).conflicts(ports) }
     }
 
     /// After a kill, the cluster of a further database may still be shutting down.

@@ -44,10 +44,10 @@ struct LocalOptions {
         self.delaysStatuses = command.has("-delayTransientStatuses")
         self.compacts = command.has("-optimizeDbBeforeStartup")
         self.database = command.value("--database")
-        let words = command.options.flatMap { name, value in
-            value.isEmpty ? [name] : [name, name == "-dbPath" ? Files.withoutLinks(value) : value]
+        let arguments = command.options.flatMap { name, value in
+            value.isEmpty ? [name] : [name, name == "-dbPath" ? Files.resolvingSymlinks(value) : value]
         }
-        self.commandLine = (["atoll", "local"] + words.map(Escape.shell))
+        self.commandLine = (["atoll", "local"] + arguments.map(Escape.shell))
             .joined(separator: " ")
         try self.validate()
     }

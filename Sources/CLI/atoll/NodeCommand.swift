@@ -5,10 +5,10 @@ import NodeHost
 import Primitives
 import Topology
 
-/// `atoll node`: one replica node, until it is told to stop.
+/// `atoll node`: runs one replica node until it is stopped.
 enum NodeCommand {
-    static let all = CommandSpec.all(
-        in: """
+    static let all = CommandSpec.parse(
+        """
             (node): run one replica node ("atoll up" starts these)
             --topology FILE: the topology (required)
             --node NAME: the node to run (required)
@@ -47,17 +47,17 @@ enum NodeCommand {
             data: try command.required("--data")
         )
         if let cluster = command.value("--cluster") { options.cluster = cluster }
-        options.build = Program.own.build
+        options.build = AtollBinary.own.build
         options.bootstraps = command.has("--bootstrap")
         options.startsTogether = command.has("--together")
         options.portOffset = try command.portOffset()
         options.diesWithParent = command.has("--die-with-parent")
         options.applyLog =
-            command.value("--apply-log") ?? Recording(for: command)?.part(of: options.node)
+            command.value("--apply-log") ?? Recording(for: command)?.partPath(of: options.node)
         options.recording = command.value("--recording")
-        options.charter = command.value("--charter")
+        options.membershipFile = command.value("--charter")
         options.functions = command.value("--functions")
-        options.vault = command.value("--vault")
+        options.backupStore = command.value("--vault")
         options.gatewayFormat = command.value("--gateway-format").flatMap { UInt16($0) } ?? 0
         options.clusterKey = command.value("--cluster-key")
         options.storageKeys = command.value("--storage-keys")
@@ -65,8 +65,8 @@ enum NodeCommand {
         options.time = try command.timeScale()
         options.traces = try command.traces()
         options.lastStart = command.value("--last-start").flatMap { UInt32($0) } ?? 0
-        options.address = command.value("--listen").flatMap { ListenAddress($0) } ?? .every
-        options.founding = command.value("--founding") ?? ""
+        options.address = command.value("--listen").flatMap { ListenAddress($0) } ?? .wildcard
+        options.clusterInstanceID = command.value("--founding") ?? ""
         options.clockOrigin = command.value("--clock-origin").flatMap { UInt64($0) } ?? 0
         if let text = command.value("--replication") {
             do throws(QuantityError) {
@@ -80,15 +80,15 @@ enum NodeCommand {
         }
         do throws(NodeHostError) {
             try NodeHost.run(options)
-            return ExitCode.done
+            return ExitCode.success
         } catch {
             console.error(
                 error.description,
-                hint: error.isDamage
+                hint: error.isCorruption
                     ? "Rebuild it from its peers: atoll fault restart \(options.node) --wipe"
                     : "Nodes are started by: atoll up"
             )
-            return error.isDamage ? ExitCode.damagedData : ExitCode.failed
+            return error.isCorruption ? ExitCode.corruptData : ExitCode.failed
         }
     }
 }

@@ -11,7 +11,7 @@ enum OperationsReference {
 
     /// The page docs/reference/operations.md.
     static var markdown: String {
-        Registry.markdown + """
+        OperationRegistry.markdown + """
 
             ## DAX
 
@@ -31,7 +31,7 @@ enum OperationsReference {
             name + String(repeating: " ", count: 38 - name.count) + here
                 + String(repeating: " ", count: 8 - here.count) + note + "\n"
         }
-        let database = Registry.all.map { line($0.name, $0.isPartial ? "partly" : "yes", $0.note) }
+        let database = OperationRegistry.all.map { line($0.name, $0.isPartial ? "partly" : "yes", $0.note) }
         return (database + self.dax.map { line("dax:" + $0.name, "yes", $0.note) }).joined()
     }
 }

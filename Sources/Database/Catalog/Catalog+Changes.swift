@@ -3,8 +3,8 @@ public import Primitives
 
 /// Changes of tables, and the indexes among them.
 extension Catalog {
-    /// Everything that has partitions: tables, each with its indexes behind it.
-    public var homes: [TableID] {
+    /// The IDs of all tables, each followed by the IDs of its global indexes.
+    public var tableAndIndexIDs: [TableID] {
         self.tables.flatMap { table in [table.id] + table.options.globals.map(\.id) }
     }
 
@@ -15,14 +15,14 @@ extension Catalog {
         where self.tables[position].options.globals[slot].id == TableID(0) {
             let id = IndexRecord.id(at: version, ordinal: placed.count + 1)
             self.tables[position].options.globals[slot].id = id
-            self.place(id, of: self.tables[position])
+            self.placeIndex(id, of: self.tables[position])
             placed.append(id)
         }
         return placed
     }
 
-    /// Puts a table's next record in place of the present one, if it was made of that one.
-    mutating func replace(_ position: Int, by record: TableRecord, at version: UInt64) -> Change {
+    /// Replaces a table's record, provided that `record` was derived from the current version.
+    mutating func replaceTable(_ position: Int, by record: TableRecord, at version: UInt64) -> Change {
         let present = self.tables[position]
         guard record.version == present.version else {
             if self.bug == .changeHalfMade {
@@ -36,7 +36,7 @@ extension Catalog {
         let dropped = present.options.globals.map(\.id).filter { id in
             !record.options.globals.contains { $0.id == id }
         }
-        let partitions = dropped.flatMap { self.displace($0) }
+        let partitions = dropped.flatMap { self.removePartitions(of: $0) }
         let added = self.placeIndexes(of: position, at: version)
         return .changed(
             TableChange(table: record.id, added: added, dropped: dropped, partitions: partitions)

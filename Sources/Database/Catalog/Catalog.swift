@@ -2,11 +2,10 @@ public import DynamoAPI
 public import Placement
 public import Primitives
 
-/// What a region knows of itself: its tables, where their partitions live, and which incarnation
-/// of each node counts.
+/// A region's metadata: its tables, partition placement and the current incarnation of each node.
 ///
-/// The state machine of the region's catalog group (``PartitionID/catalog``). Every node applies
-/// the same commands in the same order, so every node comes to the same tables and partition map.
+/// This is the state machine of the catalog's Raft group (``PartitionID/catalog``). Every node
+/// applies the same commands in the same order and so reaches the same state.
 public struct Catalog: Sendable {
     /// The index of the last command applied.
     public private(set) var version: UInt64 = 0
@@ -16,28 +15,28 @@ public struct Catalog: Sendable {
     public internal(set) var layouts: [TableLayout] = []
     public internal(set) var map = PartitionMap()
     var sealed = SealedTables()
-    public internal(set) var roster: Roster
-    public internal(set) var moves = Moves()
+    public internal(set) var nodeList: RegionNodeList
+    public internal(set) var moves = PartitionMoves()
     public internal(set) var lineage = Lineage()
 
-    /// A mistake to be found; only simulations set it.
+    /// An injected bug, set only by simulations.
     public var bug: Bug?
     public let region: RegionID
     private var positionByName: [String: Int] = [:]
     /// The table that each global index belongs to.
     private var tableByIndex: [TableID: TableID] = [:]
 
-    /// `ring` is that of the region's founders.
+    /// Creates an empty catalog with the ring of the region's initial members.
     public init(region: RegionID, ring: HashRing, replicationFactor: Int) {
         self.region = region
-        self.roster = Roster(founders: ring, copies: replicationFactor)
+        self.nodeList = RegionNodeList(initialMembers: ring, replicationFactor: replicationFactor)
     }
 
-    var ring: HashRing { self.roster.ring }
+    var ring: HashRing { self.nodeList.ring }
 
     /// The current incarnation of every node that is not gone, in the order of the nodes.
     public var replicas: [ReplicaID] {
-        self.roster.entries.filter { $0.phase != .gone }.map(\.replica)
+        self.nodeList.entries.filter { $0.phase != .gone }.map(\.replica)
     }
 
     public func position(named name: String) -> Int? { self.positionByName[name] }
@@ -69,63 +68,64 @@ public struct Catalog: Sendable {
         return (table, index)
     }
 
-    /// Also of a sealed table.
+    /// Returns the partitions of a live or sealed table.
     public func partitions(of table: TableID) -> [PlacedPartition] {
         self.map.partitions(of: table) ?? self.sealed.map.partitions(of: table) ?? []
     }
 
-    /// With heirs that are still filled, and parents that have retired: all that nodes host.
-    public func groups(of table: TableID) -> [PlacedPartition] {
-        self.map.groups(of: table) ?? self.sealed.map.groups(of: table) ?? []
+    /// Returns all hosted partitions of a table, including children being filled and retired
+    /// parents.
+    public func raftGroups(of table: TableID) -> [PlacedPartition] {
+        self.map.raftGroups(of: table) ?? self.sealed.map.raftGroups(of: table) ?? []
     }
 
     /// The replica that `node` would hold now.
-    public func current(_ node: NodeID) -> ReplicaID {
-        self.roster[node]?.replica ?? ReplicaID(node: node, incarnation: 1)
+    public func currentReplica(on node: NodeID) -> ReplicaID {
+        self.nodeList[node]?.replica ?? ReplicaID(node: node, incarnation: 1)
     }
 
     /// Whether a replica lies on the disk that its node has now.
     public func isCurrent(_ replica: ReplicaID) -> Bool {
-        replica.sharesDisk(with: self.current(replica.node))
+        replica.sharesDisk(with: self.currentReplica(on: replica.node))
     }
 
     /// Whether a replica was there when the partition was placed on its node.
-    func isFounder(_ replica: ReplicaID, of partition: PartitionID) -> Bool {
-        guard let entry = self.roster[replica.node] else { return false }
+    func isInitialMember(_ replica: ReplicaID, of partition: PartitionID) -> Bool {
+        guard let entry = self.nodeList[replica.node] else { return false }
         return entry.replica == replica && partition >= entry.firstPlaced
     }
 
-    /// The incarnation that a process of `node` has already been given, whoever led then.
+    /// Returns the incarnation already assigned to this boot of `node`, if any.
     public func incarnation(of node: NodeID, boot: UInt64) -> UInt32? {
-        self.roster[node].flatMap { $0.boot == boot ? $0.incarnation : nil }
+        self.nodeList[node].flatMap { $0.boot == boot ? $0.incarnation : nil }
     }
 
     /// Each node's share of the ring, in parts per million.
     public var ownership: [(node: NodeID, partsPerMillion: UInt32)] { self.ring.ownership() }
 
-    /// What applying a command changed, for the node to act on.
+    /// The effect of a command, for the node to act on.
     public enum Change: Equatable, Sendable {
         case none
         case tableExists
         case noSuchTable
-        /// The table was changed since the command was made of it: nothing is done of it.
+        /// The command was based on an older version of the table and had no effect.
         case stale(TableID)
         case created(TableID)
-        /// With the partitions that are gone; those of a sealed table stay.
+        /// The table and these partitions were removed; a sealed table keeps its partitions.
         case deleted(TableRecord, partitions: [PartitionID])
-        /// Nobody can read a sealed table any more.
-        case forgotten(partitions: [PartitionID])
+        /// A sealed table expired.
+        case sealedTableRemoved(partitions: [PartitionID])
         case changed(TableChange)
         case nodeReplaced(NodeID)
-        /// Nodes have other phases, or these partitions other holders or preferred leaders.
+        /// Node phases changed, or the replicas or preferred leaders of these partitions did.
         case ring([PartitionID])
-        case reshaped(LineageChange)
+        case repartitioned(LineageChange)
     }
 
-    /// What became of a table's places.
+    /// The changes to a table's placement.
     public struct TableChange: Equatable, Sendable {
         public var table: TableID
-        /// The table or indexes of it that are founded.
+        /// The table or indexes that received new partitions.
         public var added: [TableID] = []
         /// The table or indexes that are gone, and all partitions of these.
         public var dropped: [TableID] = []
@@ -138,7 +138,7 @@ public struct Catalog: Sendable {
         self.version = index
         defer {
             self.updateLayouts()
-            self.forgetOrphanedMoves()
+            self.removeOrphanedMoves()
         }
         switch command {
         case .createTable(let record):
@@ -147,19 +147,19 @@ public struct Catalog: Sendable {
             guard let position = self.position(of: record.id) else {
                 return self.changeSealed(record, at: index)
             }
-            return self.replace(position, by: record, at: index)
+            return self.replaceTable(position, by: record, at: index)
         case .deleteTable(let id, let version, let time):
             guard let position = self.position(of: id) else { return .noSuchTable }
             guard self.tables[position].version == version else { return .stale(id) }
             return self.remove(position, at: time, version: index)
-        case .forgetSealed(let id): return .forgotten(partitions: self.forgetSealed(id))
-        case .lineage(let command): return self.apply(command).map { .reshaped($0) } ?? .none
-        case .placeAnew(let id, let lost, let version):
+        case .removeSealed(let id): return .sealedTableRemoved(partitions: self.removeSealed(id))
+        case .lineage(let command): return self.apply(command).map { .repartitioned($0) } ?? .none
+        case .recreatePartitions(let id, let lost, let version):
             guard let position = self.position(of: id) else { return .noSuchTable }
             guard self.tables[position].version == version else { return .stale(id) }
-            return self.placeAnew(position, lost, at: index)
+            return self.recreatePartitions(ofTableAt: position, lost: lost, at: index)
         case .registerNode(let replica, let boot):
-            guard self.roster.register(replica, boot: boot, firstPlaced: self.map.nextPartition)
+            guard self.nodeList.register(replica, boot: boot, firstPlaced: self.map.nextPartition)
             else { return .none }
             self.moves.replaceIncarnation(with: replica, at: index)
             _ = self.map.replaceIncarnation(with: replica)
@@ -169,9 +169,9 @@ public struct Catalog: Sendable {
         }
     }
 
-    /// What does not hold, in words.
+    /// Returns a description of each violated invariant.
     public func checkInvariants() -> [String] {
-        var broken = BrokenInvariants()
+        var broken = InvariantViolations()
         broken.add(self.map.checkInvariants(), of: "map")
         self.checkSealed(&broken)
         self.checkMoves(&broken)
@@ -187,7 +187,7 @@ public struct Catalog: Sendable {
         )
         for (position, table) in self.tables.enumerated() {
             broken.expect(
-                self.positionByName[self.key(of: table)] == position,
+                self.positionByName[self.lookupKey(of: table)] == position,
                 "table \(table.name) is not found"
             )
             broken.expect(table.id.number <= self.version, "table \(table.name) is of the future")
@@ -201,7 +201,7 @@ public struct Catalog: Sendable {
                     "index \(index.name) of table \(table.name) is not found"
                 )
             }
-            for partition in self.groups(of: table.id) {
+            for partition in self.raftGroups(of: table.id) {
                 for replica in partition.replicas {
                     broken.expect(
                         self.isCurrent(replica),
@@ -217,27 +217,27 @@ public struct Catalog: Sendable {
     }
 
     private mutating func create(_ record: TableRecord, at index: UInt64) -> Change {
-        guard self.positionByName[self.key(of: record)] == nil else { return .tableExists }
+        guard self.positionByName[self.lookupKey(of: record)] == nil else { return .tableExists }
         var record = record
         record.id = TableID(index)
         record.version = index
         self.tables.append(record)
-        self.positionByName[self.key(of: record)] = self.tables.count - 1
+        self.positionByName[self.lookupKey(of: record)] = self.tables.count - 1
         self.addPartitions(of: record.id, count: record.partitionCount)
         _ = self.placeIndexes(of: self.tables.count - 1, at: index)
         return .created(record.id)
     }
 
     /// Places a global index, which has as many partitions as its table.
-    mutating func place(_ index: TableID, of table: TableRecord) {
+    mutating func placeIndex(_ index: TableID, of table: TableRecord) {
         self.tableByIndex[index] = table.id
         self.addPartitions(of: index, count: table.partitionCount)
     }
 
-    /// Takes the places of a table or of a global index away.
-    mutating func displace(_ id: TableID) -> [PartitionID] {
+    /// Removes the partitions of a table or global index and returns their IDs.
+    mutating func removePartitions(of id: TableID) -> [PartitionID] {
         self.tableByIndex[id] = nil
-        self.lineage.forget(id)
+        self.lineage.removeTable(id)
         return self.map.removeTable(id).map(\.id)
     }
 
@@ -245,20 +245,20 @@ public struct Catalog: Sendable {
         _ = self.map.addTable(
             id,
             partitionCount: count,
-            replicaCount: self.roster.copies,
+            replicaCount: self.nodeList.replicationFactor,
             ring: self.ring,
             incarnations: self.replicas
         )
     }
 
-    mutating func addHeirs(of id: TableID, _ ranges: [KeyRange], generation: UInt32)
+    mutating func addChildren(of id: TableID, _ ranges: [KeyRange], generation: UInt32)
         -> [PartitionID]
     {
-        self.map.addHeirs(
+        self.map.addChildren(
             of: id,
             ranges,
             generation: generation,
-            replicaCount: self.roster.copies,
+            replicaCount: self.nodeList.replicationFactor,
             ring: self.ring,
             incarnations: self.replicas
         ).map(\.id)
@@ -277,7 +277,7 @@ public struct Catalog: Sendable {
     mutating func reindex() {
         self.positionByName.removeAll(keepingCapacity: true)
         for (position, table) in self.tables.enumerated() {
-            self.positionByName[self.key(of: table)] = position
+            self.positionByName[self.lookupKey(of: table)] = position
         }
     }
 
@@ -295,7 +295,7 @@ extension Catalog {
         var writer = ByteWriter(reserving: 1024)
         writer.varint(self.version)
         writer.list(self.tables) { $1.encode(into: &$0) }
-        self.roster.encode(into: &writer)
+        self.nodeList.encode(into: &writer)
         self.moves.encode(into: &writer)
         self.map.encode(into: &writer)
         writer.list(self.sealed.tables) { $1.encode(into: &$0) }
@@ -309,9 +309,9 @@ extension Catalog {
         var reader = ByteReader(bytes)
         let version = try reader.varint()
         let tables = try reader.list(TableRecord.init(decoding:))
-        var roster = self.roster
-        try roster.restore(from: &reader)
-        let moves = try Moves(decoding: &reader)
+        var nodeList = self.nodeList
+        try nodeList.restore(from: &reader)
+        let moves = try PartitionMoves(decoding: &reader)
         let map = try PartitionMap(from: &reader)
         let sealedTables = try reader.list(TableRecord.init(decoding:))
         let sealed = SealedTables(tables: sealedTables, map: try PartitionMap(from: &reader))
@@ -320,7 +320,7 @@ extension Catalog {
         self.sealed = sealed
         self.version = version
         self.tables = tables
-        self.roster = roster
+        self.nodeList = nodeList
         self.moves = moves
         self.reindex()
         self.reindexIndexes()
@@ -333,17 +333,19 @@ extension Catalog {
 public enum CatalogCommand: Equatable, Sendable {
     /// The table's and partitions' ids follow from the index of the command.
     case createTable(TableRecord)
-    /// The table as it is to be, whole, if it still has the version that the record was made of.
-    /// Indexes without an id are new.
+    /// Replaces a table's record if its version still matches.
+    ///
+    /// Indexes without an ID are new.
     case changeTable(TableRecord)
     case deleteTable(TableID, version: UInt64, at: WallTime)
     /// No stream of a sealed table can be read any more.
-    case forgetSealed(TableID)
-    /// Places the `lost` indexes of a table, or the whole table, on other nodes: where they are now
-    /// they can never be made.
-    case placeAnew(TableID, lost: [TableID], version: UInt64)
-    /// A node came back with an empty disk and takes its former places with a new incarnation;
-    /// `boot` is the start of the process that asked.
+    case removeSealed(TableID)
+    /// Moves the `lost` indexes, or the entire table, to new partitions because creation cannot
+    /// finish on the current ones.
+    case recreatePartitions(TableID, lost: [TableID], version: UInt64)
+    /// Registers a new incarnation of a node that restarted with an empty disk.
+    ///
+    /// `boot` identifies the requesting process.
     case registerNode(ReplicaID, boot: UInt64)
     case ring(RingCommand)
     /// Partitions are split or merged.
@@ -363,7 +365,7 @@ public enum CatalogCommand: Equatable, Sendable {
         case .lineage(let command):
             writer.u8(8)
             command.encode(into: &writer)
-        case .forgetSealed(let id):
+        case .removeSealed(let id):
             writer.u8(7)
             writer.varint(id.number)
         case .changeTable(let record):
@@ -376,7 +378,7 @@ public enum CatalogCommand: Equatable, Sendable {
         case .ring(let command):
             writer.u8(20)
             command.encode(into: &writer)
-        case .placeAnew(let id, let lost, let version):
+        case .recreatePartitions(let id, let lost, let version):
             writer.u8(6)
             writer.varint(id.number)
             writer.numbers(lost.map(\.number))
@@ -398,9 +400,9 @@ public enum CatalogCommand: Equatable, Sendable {
         case 6:
             let id = TableID(try reader.varint())
             let lost = try reader.numbers().map { TableID($0) }
-            self = .placeAnew(id, lost: lost, version: try reader.varint())
+            self = .recreatePartitions(id, lost: lost, version: try reader.varint())
         case 8: self = .lineage(try LineageCommand(from: &reader))
-        case 7: self = .forgetSealed(TableID(try reader.varint()))
+        case 7: self = .removeSealed(TableID(try reader.varint()))
         default: throw DecodingError(offset: 0)
         }
     }

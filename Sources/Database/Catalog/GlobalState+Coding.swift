@@ -23,10 +23,10 @@ extension GlobalState {
         self.id.encode(into: &writer)
         writer.version(self.version)
         writer.list(self.replicas) { $1.encode(into: &$0) }
-        writer.varint(self.reunions)
+        writer.varint(self.repairCount)
         writer.list(self.changes) { writer, change in
             change.part.encode(into: &writer)
-            change.stamp.encode(into: &writer)
+            change.timestamp.encode(into: &writer)
         }
     }
 
@@ -34,24 +34,24 @@ extension GlobalState {
         self.id = try GlobalTableID(decoding: &reader)
         self.version = try reader.version()
         self.replicas = try reader.list(Replica.init(decoding:))
-        self.reunions = try reader.varint()
+        self.repairCount = try reader.varint()
         self.changes = try reader.list { reader throws(DecodingError) in
-            PartChange(part: try SharedPart(decoding: &reader), stamp: try Stamp(from: &reader))
+            PartChange(part: try SharedPart(decoding: &reader), timestamp: try HybridTimestamp(from: &reader))
         }
     }
 }
 
 extension GlobalState.Replica {
-    /// Since format 15, beside the bit of protection: the time of its denial follows.
+    /// The flag that marks a following denial time, since format 15.
     private static let deniedBit: UInt8 = 2
     private static let lostBit: UInt8 = 4
 
     public func encode(into writer: inout ByteWriter) {
         writer.u8(self.region.rank)
         writer.u8(self.status.rawValue)
-        writer.u8(self.sponsor.rank)
+        writer.u8(self.backfillSource.rank)
         self.joined.encode(into: &writer)
-        writer.bool(self.isFilled)
+        writer.bool(self.isBackfilled)
         let denial = self.deniedSince == nil ? 0 : Self.deniedBit
         let phase = self.disassociation?.rawValue ?? 0
         writer.u8((self.isProtected ? 1 : 0) | denial | (self.isLost ? Self.lostBit : 0) | phase)
@@ -61,10 +61,10 @@ extension GlobalState.Replica {
     public init(decoding reader: inout ByteReader) throws(DecodingError) {
         self.init(
             region: RegionID(try reader.u8()),
-            status: try reader.choice(),
-            sponsor: RegionID(try reader.u8()),
-            joined: try Stamp(from: &reader),
-            isFilled: try reader.bool()
+            status: try reader.enumCase(),
+            backfillSource: RegionID(try reader.u8()),
+            joined: try HybridTimestamp(from: &reader),
+            isBackfilled: try reader.bool()
         )
         let flags = try reader.u8()
         // Since format 17, the higher bits hold the phase of a disassociation.
@@ -90,7 +90,7 @@ extension SharedPart {
         case .tableClass: writer.u8(4)
         case .encryption: writer.u8(5)
         case .timeToLive: writer.u8(6)
-        case .reunion: writer.u8(8)
+        case .repair: writer.u8(8)
         case .index(let name):
             writer.u8(7)
             writer.string(name)
@@ -105,7 +105,7 @@ extension SharedPart {
         case 4: self = .tableClass
         case 5: self = .encryption
         case 6: self = .timeToLive
-        case 8: self = .reunion
+        case 8: self = .repair
         case 7: self = .index(try reader.string())
         default: throw DecodingError(offset: reader.offset)
         }
@@ -114,13 +114,13 @@ extension SharedPart {
 
 extension ByteWriter {
     public mutating func version(_ version: VersionVector) {
-        version.stamp.encode(into: &self)
+        version.timestamp.encode(into: &self)
         version.encodeOthers(into: &self)
     }
 }
 
 extension ByteReader {
     public mutating func version() throws(DecodingError) -> VersionVector {
-        try VersionVector(stamp: try Stamp(from: &self), othersFrom: &self)
+        try VersionVector(timestamp: try HybridTimestamp(from: &self), othersFrom: &self)
     }
 }

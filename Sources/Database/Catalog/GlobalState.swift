@@ -2,10 +2,9 @@ public import DynamoAPI
 public import GlobalReplication
 public import Primitives
 
-/// Tells a global table from every other one, those of its name among them: all its replicas share
-/// it, whatever region they are in.
+/// The identity that all replicas of a global table share, distinct even among tables of one name.
 public struct GlobalTableID: Hashable, Sendable {
-    /// Where the first replica was added, and to which table.
+    /// The region in which the first replica was added to the table.
     public var region: RegionID
     public var table: TableID
     public var createdAt: WallTime
@@ -16,36 +15,37 @@ public struct GlobalTableID: Hashable, Sendable {
         self.createdAt = createdAt
     }
 
-    /// Of a strong table: tells the log that its regions share from others that it had before.
+    /// The ID of a strong table's shared log, distinct from those of its earlier logs.
     public var sharedLog: UInt64 { self.createdAt.nanoseconds }
 }
 
-/// The regions of a global table, and which of its changes a copy has seen.
+/// The membership and version of a global table, as one region's catalog knows them.
 ///
-/// Every region's catalog has a copy and may change it at any time. A change is stamped, and the
-/// stamp stays with each part of the table that it changed (``SharedPart``). When copies meet, the
-/// later change of each part stands, so that all regions come to the same table in whatever order
-/// they hear of each other, and no change is lost to one of another part. A part that was removed
-/// keeps the stamp of what was removed: the removal beats that change and all before it, wherever
-/// they are still met, and a later change of the part beats the removal.
+/// Any region may change its copy at any time. Each ``SharedPart`` keeps the timestamp of its last
+/// change, and copies merge part by part with last writer wins. Regions therefore converge in any
+/// message order, and changes to different parts never conflict.
+///
+/// A removed part keeps the timestamp of the removed value. The removal beats that change and all
+/// earlier ones, and loses to a later one.
 public struct GlobalState: Equatable, Sendable {
     public struct Replica: Equatable, Sendable {
         public var region: RegionID
         public var status: ReplicaStatus
-        /// The region that added it: it backfills the new replica with all that it holds.
-        public var sponsor: RegionID
-        /// The change that added it: a region that leaves and comes back has another.
-        public var joined: Stamp
-        /// The sponsor has given it all that it held.
+        /// The region that added this replica and backfills it.
+        public var backfillSource: RegionID
+        /// The timestamp of the change that added the replica; rejoining assigns a new one.
+        public var joined: HybridTimestamp
+        /// Whether the backfill source has sent all its items.
         ///
-        /// The replica may serve once its indexes have that too; it says itself when it does, by
-        /// becoming active.
-        public var isFilled: Bool
-        /// Its region protects it: no other may delete it.
+        /// The replica makes itself active once its indexes have caught up too.
+        public var isBackfilled: Bool
+        /// Whether deletion protection keeps other regions from deleting the replica.
         var isProtected: Bool
-        /// Since when it has no permission to replicate; only its own region says so.
+        /// The time at which replication permission was revoked; only the replica's own region sets
+        /// it.
         public internal(set) var deniedSince: WallTime?
-        /// It was one of a strong table, and its permission comes too late; it is alone then.
+        /// Whether this replica of a strong table was denied for too long and is permanently
+        /// isolated.
         var isLost = false
         /// Set while the replica is being disassociated; only its own region sets it.
         public var disassociation: DisassociationPhase?
@@ -53,53 +53,53 @@ public struct GlobalState: Equatable, Sendable {
         public init(
             region: RegionID,
             status: ReplicaStatus,
-            sponsor: RegionID,
-            joined: Stamp,
-            isFilled: Bool = false,
+            backfillSource: RegionID,
+            joined: HybridTimestamp,
+            isBackfilled: Bool = false,
             isProtected: Bool = false
         ) {
             self.region = region
             self.status = status
-            self.sponsor = sponsor
+            self.backfillSource = backfillSource
             self.joined = joined
-            self.isFilled = isFilled
+            self.isBackfilled = isBackfilled
             self.isProtected = isProtected
         }
     }
 
     public let id: GlobalTableID
-    /// All changes that this copy has seen: of each region up to the latest.
+    /// The latest change from each region that this copy has seen.
     public internal(set) var version: VersionVector
-    /// By rank.
+    /// The replicas, ordered by region rank.
     public var replicas: [Replica]
-    /// Nil where the last writer wins.
+    /// The voters of a strong table, or nil for an eventually consistent table.
     public var strong: StrongRegions?
-    /// How often a region has gone before all others had what was written to it.
-    var reunions: UInt64 = 0
-    /// The last changes of parts, by part, those among them that are gone; a part that is not named
-    /// has not changed since the first version.
+    /// The number of times that a region left before all others had its writes.
+    var repairCount: UInt64 = 0
+    /// The last change of each part, including removed parts, sorted by part.
+    ///
+    /// An unlisted part is unchanged since the first version.
     var changes: [PartChange] = []
 
-    /// The stamps of all changes that it tells of.
-    public var stamps: [Stamp] { self.changes.map(\.stamp) }
+    public var timestamps: [HybridTimestamp] { self.changes.map(\.timestamp) }
 
     struct PartChange: Equatable, Sendable {
         var part: SharedPart
-        var stamp: Stamp
+        var timestamp: HybridTimestamp
     }
 
     /// The first version, of a table that has only one region yet.
     public init(_ id: GlobalTableID) {
         self.id = id
-        let birth = Stamp(time: 1, region: id.region)
-        self.version = VersionVector(birth)
+        let creation = HybridTimestamp(time: 1, region: id.region)
+        self.version = VersionVector(creation)
         self.replicas = [
             Replica(
                 region: id.region,
                 status: .active,
-                sponsor: id.region,
-                joined: birth,
-                isFilled: true
+                backfillSource: id.region,
+                joined: creation,
+                isBackfilled: true
             )
         ]
     }
@@ -109,7 +109,7 @@ public struct GlobalState: Equatable, Sendable {
     public func status(of region: RegionID) -> ReplicaStatus? { self[region]?.status }
 
     /// Whether every region serves and all others have this very version.
-    func isSettled(in own: RegionID, informed: [RegionID]) -> Bool {
+    func isConverged(in own: RegionID, informed: [RegionID]) -> Bool {
         self.replicas.allSatisfy {
             $0.status == .active && $0.deniedSince == nil && $0.disassociation == nil
                 && ($0.region == own || informed.contains($0.region))
@@ -118,34 +118,35 @@ public struct GlobalState: Equatable, Sendable {
 
     // MARK: Changes
 
-    /// Of the next change that a region makes: later than all that this copy has seen, and else the
-    /// time, so that of regions that do not hear of each other the last one has the last word.
-    func nextStamp(by region: RegionID, at wall: WallTime) -> Stamp {
-        Stamp(time: max(self.version.stamp.time + 1, wall.nanoseconds), region: region)
-    }
-
-    /// The last change of a part that there is, or was.
-    public func stamp(of part: SharedPart) -> Stamp {
-        self.changes.first { $0.part == part }?.stamp ?? Stamp(time: 1, region: self.id.region)
-    }
-
-    mutating func note(_ part: SharedPart, _ stamp: Stamp) {
-        let place = self.changes.firstIndex { $0.part >= part } ?? self.changes.endIndex
-        if place < self.changes.endIndex, self.changes[place].part == part {
-            self.changes.remove(at: place)
-        }
-        self.changes.insert(PartChange(part: part, stamp: stamp), at: place)
-    }
-
-    public mutating func add(_ region: RegionID, sponsor: RegionID, at wall: WallTime) {
-        let joined = self.nextStamp(by: sponsor, at: wall)
-        self.insert(Replica(region: region, status: .creating, sponsor: sponsor, joined: joined))
-    }
-
-    /// A region that is being filled joins once more: what it was given is lost, or who was to give
-    /// it the rest.
+    /// Returns the timestamp for a region's next change.
     ///
-    /// Its sponsor stays the same, unless that has left or another can stand in for it.
+    /// It exceeds all that this copy has seen and otherwise follows the wall clock, so the last
+    /// writer wins among disconnected regions.
+    func nextTimestamp(by region: RegionID, at wall: WallTime) -> HybridTimestamp {
+        HybridTimestamp(time: max(self.version.timestamp.time + 1, wall.nanoseconds), region: region)
+    }
+
+    /// Returns the timestamp of the last change to a current or removed part.
+    public func timestamp(of part: SharedPart) -> HybridTimestamp {
+        self.changes.first { $0.part == part }?.timestamp ?? HybridTimestamp(time: 1, region: self.id.region)
+    }
+
+    mutating func recordChange(of part: SharedPart, at timestamp: HybridTimestamp) {
+        let index = self.changes.firstIndex { $0.part >= part } ?? self.changes.endIndex
+        if index < self.changes.endIndex, self.changes[index].part == part {
+            self.changes.remove(at: index)
+        }
+        self.changes.insert(PartChange(part: part, timestamp: timestamp), at: index)
+    }
+
+    public mutating func add(_ region: RegionID, backfillSource: RegionID, at wall: WallTime) {
+        let joined = self.nextTimestamp(by: backfillSource, at: wall)
+        self.insert(Replica(region: region, status: .creating, backfillSource: backfillSource, joined: joined))
+    }
+
+    /// Restarts a region's backfill after its data or its backfill source was lost.
+    ///
+    /// The source changes only if it is inactive or `lost` and another region can replace it.
     mutating func rejoin(
         _ region: RegionID,
         by own: RegionID,
@@ -153,66 +154,67 @@ public struct GlobalState: Equatable, Sendable {
         avoiding lost: RegionID? = nil
     ) {
         guard let former = self[region] else { return }
-        let givers = self.givers(for: region).filter { $0 != lost }
-        let isThere = givers.contains(former.sponsor)
+        let candidates = self.backfillCandidates(for: region).filter { $0 != lost }
+        let isThere = candidates.contains(former.backfillSource)
         self.insert(
             Replica(
                 region: region,
                 status: .creating,
-                sponsor: isThere ? former.sponsor : givers.first ?? former.sponsor,
-                joined: self.nextStamp(by: own, at: wall)
+                backfillSource: isThere ? former.backfillSource : candidates.first ?? former.backfillSource,
+                joined: self.nextTimestamp(by: own, at: wall)
             )
         )
     }
 
-    /// The regions that have the whole table and can fill a new one.
-    func givers(for region: RegionID) -> [RegionID] {
+    /// Returns the active regions that can backfill `region`.
+    func backfillCandidates(for region: RegionID) -> [RegionID] {
         self.replicas.filter { $0.region != region && $0.status == .active }.map(\.region)
     }
 
-    /// Takes out regions that are no more.
+    /// Removes regions that have left the cluster.
     ///
-    /// Whoever was to be filled by one of them is filled by another; if no other has the table, it
-    /// keeps what it was given, which is nowhere else.
-    public mutating func forget(_ former: [RegionID], in own: RegionID, at wall: WallTime) {
-        // Once for all: who hears of it has the next version without them.
-        if former.contains(where: { self[$0] != nil }) { self.reunite() }
+    /// If one of them was backfilling `own`, another region takes over. If there is none, `own`
+    /// keeps the items it has, which are the only copy.
+    public mutating func removeFormerRegions(_ former: [RegionID], in own: RegionID, at wall: WallTime) {
+        // Request the repair only once: peers receive a version without these regions.
+        if former.contains(where: { self[$0] != nil }) { self.requestRepair() }
         for region in former { self.remove(region) }
         guard self.isOrphaned(own, by: former) else { return }
-        guard self.givers(for: own).isEmpty else { return self.rejoin(own, by: own, at: wall) }
-        self.update(own) { $0.isFilled = true }
+        guard self.backfillCandidates(for: own).isEmpty else { return self.rejoin(own, by: own, at: wall) }
+        self.update(own) { $0.isBackfilled = true }
     }
 
-    /// A region went before all others had what was written to it: from this change on whoever has
-    /// something of it gives it to the rest, as to regions that join.
-    mutating func reunite() { self.reunions += 1 }
+    /// Starts an anti-entropy repair because a region left before all others had its writes.
+    ///
+    /// Each region sends those writes to the rest, as it would to a joining region.
+    mutating func requestRepair() { self.repairCount += 1 }
 
-    /// The change since which others send a region what they have: the one that added it, or the
-    /// last reunion.
-    public func joined(_ region: RegionID) -> Stamp? {
-        self[region].map(self.joined)
+    /// Returns the timestamp of the change that added the region, or of the last repair if that is
+    /// later.
+    public func joinTimestamp(of region: RegionID) -> HybridTimestamp? {
+        self[region].map(self.joinTimestamp)
     }
 
-    private func joined(_ replica: Replica) -> Stamp {
-        max(replica.joined, self.stamp(of: .reunion))
+    private func joinTimestamp(of replica: Replica) -> HybridTimestamp {
+        max(replica.joined, self.timestamp(of: .repair))
     }
 
-    /// The replicas as those that send to them know them (``joined(_:)``).
+    /// The replicas with the join timestamps that senders use (``joinTimestamp(of:)``).
     public var destinations: [Replica] {
         self.replicas.map { replica in
             var replica = replica
-            replica.joined = self.joined(replica)
+            replica.joined = self.joinTimestamp(of: replica)
             return replica
         }
     }
 
-    /// Whether a region was to be filled by one that is no more.
+    /// Whether a region still awaits a backfill from a region that has left the cluster.
     public func isOrphaned(_ region: RegionID, by former: [RegionID]) -> Bool {
         guard let replica = self[region] else { return false }
-        return replica.status == .creating && !replica.isFilled && former.contains(replica.sponsor)
+        return replica.status == .creating && !replica.isBackfilled && former.contains(replica.backfillSource)
     }
 
-    /// Puts a replica in the place of the one that its region had.
+    /// Inserts or replaces a region's replica.
     mutating func insert(_ replica: Replica) {
         self.remove(replica.region)
         self.replicas.append(replica)
@@ -220,11 +222,11 @@ public struct GlobalState: Equatable, Sendable {
     }
 
     mutating func update(_ region: RegionID, _ change: (inout Replica) -> Void) {
-        guard let place = self.replicas.firstIndex(where: { $0.region == region }) else { return }
-        change(&self.replicas[place])
+        guard let index = self.replicas.firstIndex(where: { $0.region == region }) else { return }
+        change(&self.replicas[index])
     }
 
-    public mutating func mark(_ region: RegionID, _ status: ReplicaStatus) {
+    public mutating func setStatus(of region: RegionID, to status: ReplicaStatus) {
         self.update(region) { $0.status = status }
     }
 
@@ -233,23 +235,22 @@ public struct GlobalState: Equatable, Sendable {
     }
 }
 
-// MARK: What comes next
+// MARK: Next step
 
 extension GlobalState {
-    /// What the catalog of one region has to do next about a table's regions.
+    /// The next membership action for one region's catalog.
     public enum Step: Equatable, Sendable {
         case wait
         case change(GlobalState)
-        /// The region is no member any more: its table goes.
+        /// The region is no longer a member and deletes its table.
         case leave
     }
 
-    /// Decides the next step of `own`.
+    /// Decides the next step of the region `own`.
     ///
-    /// The regions `informed` are known to have this very version; `own` has given those in
-    /// `filled` all that it held when it added them, and passed on to those in `complete` all that
-    /// was written to it, now that it leaves. `isReady` tells whether the table of `own` serves,
-    /// and its indexes have what it was given as a new replica.
+    /// The `informed` regions have this version. `own` has backfilled those in `filled` and, if it
+    /// is leaving, sent all its writes to those in `complete`. `isReady` is whether its table
+    /// serves and its indexes cover the backfilled items.
     public func nextStep(
         in own: RegionID,
         informed: [RegionID],
@@ -260,77 +261,80 @@ extension GlobalState {
         guard let mine = self[own], !self.isAbandoned(mine) else { return .leave }
         if self.strong?.witness == own, self.replicas.count == 1 { return .leave }
         var next = self
-        for place in self.replicas.indices where self.replicas[place].status == .creating {
-            let replica = self.replicas[place]
+        for index in self.replicas.indices where self.replicas[index].status == .creating {
+            let replica = self.replicas[index]
             if replica.region == own {
-                if replica.isFilled, isReady { next.replicas[place].status = .active }
-            } else if replica.sponsor == own, filled.contains(replica.region) {
-                next.replicas[place].isFilled = true
+                if replica.isBackfilled, isReady { next.replicas[index].status = .active }
+            } else if replica.backfillSource == own, filled.contains(replica.region) {
+                next.replicas[index].isBackfilled = true
             }
         }
         if next != self { return .change(next) }
-        return mine.status == .deleting ? self.departure(of: own, informed, complete) : .wait
+        return mine.status == .deleting ? self.departureStep(of: own, informed: informed, complete: complete) : .wait
     }
 
-    /// A new replica that nobody is left to fill would never serve.
+    /// Whether a new replica's backfill source has left, so that it could never serve.
     private func isAbandoned(_ replica: Replica) -> Bool {
-        self.awaitedSponsor(of: replica.region).map { self[$0] == nil } ?? false
+        self.pendingBackfillSource(of: replica.region).map { self[$0] == nil } ?? false
     }
 
-    /// Who is to give a new replica the table's items; nil once that is done.
-    func awaitedSponsor(of region: RegionID) -> RegionID? {
-        guard let replica = self[region], replica.status == .creating, !replica.isFilled else {
+    /// Returns the region that backfills a new replica, or nil once the backfill is done.
+    func pendingBackfillSource(of region: RegionID) -> RegionID? {
+        guard let replica = self[region], replica.status == .creating, !replica.isBackfilled else {
             return nil
         }
-        return replica.sponsor
+        return replica.backfillSource
     }
 
-    /// A region leaves once another knows that it does, and will tell the rest; and once all that
-    /// stay have what was written to it: what some had and others not would stay so for ever.
-    private func departure(
+    /// Decides whether a deleting region may leave.
+    ///
+    /// One other region must know of the departure, to propagate it. All remaining regions must
+    /// have its writes, or they would diverge permanently.
+    private func departureStep(
         of own: RegionID,
-        _ informed: [RegionID],
-        _ complete: [RegionID]
+        informed: [RegionID],
+        complete: [RegionID]
     ) -> Step {
         let others = self.replicas.filter { $0.region != own }
         if self.lacksSurvivor(in: own) {
-            // Of two the shared log names one; the last has nobody to ask.
+            // With two regions left, the shared log picks the survivor. The last region decides
+            // alone.
             var next = self
-            next.leave(to: own)
+            next.removeAllReplicas(except: own)
             return others.isEmpty ? .change(next) : .wait
         }
         guard !others.isEmpty else { return .leave }
-        // Nobody else would go on with it.
-        let isSponsor = others.contains {
-            $0.sponsor == own && $0.status == .creating && !$0.isFilled
+        // Finish backfills first, because no other region would continue them.
+        let isBackfillSource = others.contains {
+            $0.backfillSource == own && $0.status == .creating && !$0.isBackfilled
         }
-        guard !isSponsor else { return .wait }
+        guard !isBackfillSource else { return .wait }
         let staying = others.filter { $0.status != .deleting }
         if staying.isEmpty, let last = self.lastRemoved {
             guard last == own else { return .wait }
             var next = self
-            next.mark(own, .active)
+            next.setStatus(of: own, to: .active)
             // Regions may have left that counted on others.
-            next.reunite()
+            next.requestRepair()
             return .change(next)
         }
-        // One that is denied can pass nothing on; a strong one that never served has nothing to.
+        // A denied replica cannot send its writes, and a strong replica that never served has none.
         let isExcused =
-            self[own]?.deniedSince != nil || self.strong != nil && self[own]?.isFilled == false
+            self[own]?.deniedSince != nil || self.strong != nil && self[own]?.isBackfilled == false
         guard isExcused || staying.allSatisfy({ complete.contains($0.region) }) else {
             return .wait
         }
-        let heirs = staying.isEmpty ? others : staying
-        return heirs.contains { informed.contains($0.region) } ? .leave : .wait
+        let recipients = staying.isEmpty ? others : staying
+        return recipients.contains { informed.contains($0.region) } ? .leave : .wait
     }
 
-    /// The region that stays where regions have removed each other at the same time.
+    /// The region that survives when regions remove each other concurrently.
     ///
-    /// If all of them went, the items would be gone, which nobody asked for. (Where each region
-    /// deletes its own replica, somebody did.)
+    /// Removing them all would lose the items unintentionally. Regions that delete their own
+    /// replicas do not count.
     private var lastRemoved: RegionID? {
-        self.replicas.map { (region: $0.region, stamp: self.stamp(of: .replica($0.region))) }
-            .filter { $0.stamp.region != $0.region && $0.region != self.strong?.witness }
-            .max { $0.stamp < $1.stamp }?.region
+        self.replicas.map { (region: $0.region, timestamp: self.timestamp(of: .replica($0.region))) }
+            .filter { $0.timestamp.region != $0.region && $0.region != self.strong?.witness }
+            .max { $0.timestamp < $1.timestamp }?.region
     }
 }

@@ -23,7 +23,7 @@ extension IndexRecord {
         let id = TableID(try reader.varint())
         self.init(definition: try IndexDefinition(from: &reader))
         self.id = id
-        self.status = try reader.choice()
+        self.status = try reader.enumCase()
         self.isAdded = try reader.bool()
         self.throughput = try ProvisionedThroughput(decoding: &reader)
         self.onDemand = try reader.bool() ? try OnDemandThroughput(decoding: &reader) : nil

@@ -1,24 +1,24 @@
 public import GlobalReplication
 public import Primitives
 
-/// How far a partition is with a region of its table.
+/// A partition's progress report to the catalog's leader, concerning one region.
 public struct PartitionReport: Equatable, Sendable {
     public enum Progress: UInt8, Sendable {
-        /// The region has all that was there when it joined.
+        /// The destination has all items that existed when it joined.
         case filled = 1
-        /// The region has everything, and nothing more comes: the reporting one leaves the table.
+        /// The destination has all writes of the reporting region, which is leaving the table.
         case passedOn
-        /// Of the reporting region itself: the indexes of its new replica have all it was given.
+        /// The indexes of the local new replica cover all backfilled items.
         case indexed
-        /// Of the reporting region itself: whatever changes from now on is kept for Kinesis.
+        /// The partition retains all further changes for Kinesis.
         case exported
-        /// The same for the table's stream.
+        /// The partition retains all further changes for the table's stream.
         case streamed
-        /// Of the reporting region itself, which deletes the table: the vault has all of it.
+        /// The backup store has all changes of the table being deleted.
         case archived
-        /// Of the reporting region itself, which made the table strong: it was not empty after all.
+        /// The table that this region made strong turned out not to be empty.
         case occupied
-        /// Of the reporting region itself: the shared log has named it to keep a strong table.
+        /// The shared log chose this region to keep a strong table.
         case survives
     }
 
@@ -26,13 +26,13 @@ public struct PartitionReport: Equatable, Sendable {
     public var partition: PartitionID
     public var destination: RegionID
     /// The change that added the region, the export or the stream.
-    public var joined: Stamp
+    public var joined: HybridTimestamp
 
     public init(
         _ progress: Progress,
         _ partition: PartitionID,
         to destination: RegionID,
-        since joined: Stamp
+        since joined: HybridTimestamp
     ) {
         self.progress = progress
         self.partition = partition
@@ -44,14 +44,14 @@ public struct PartitionReport: Equatable, Sendable {
         self.init(progress, partition, to: replica.region, since: replica.joined)
     }
 
-    /// Of what was switched on in the reporting region at a time.
+    /// Creates a report on a feature that was enabled in the reporting region at `time`.
     public init(
         _ progress: Progress,
         _ partition: PartitionID,
         in region: RegionID,
         at time: WallTime
     ) {
-        let stamp = Stamp(time: time.nanoseconds, region: region)
-        self.init(progress, partition, to: region, since: stamp)
+        let timestamp = HybridTimestamp(time: time.nanoseconds, region: region)
+        self.init(progress, partition, to: region, since: timestamp)
     }
 }

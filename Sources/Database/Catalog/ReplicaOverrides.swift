@@ -57,7 +57,7 @@ enum ReplicaOverridesSection: RecordSection {
         table.options.classOverrides = try reader.list { reader throws(DecodingError) in
             ClassOverride(
                 region: RegionID(try reader.u8()),
-                tableClass: try reader.choice(),
+                tableClass: try reader.enumCase(),
                 changes: try reader.times()
             )
         }

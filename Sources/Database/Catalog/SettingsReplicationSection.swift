@@ -14,7 +14,7 @@ enum SettingsReplicationSection: RecordSection {
     static func decode(from reader: inout ByteReader, into table: inout TableRecord)
         throws(DecodingError)
     {
-        let mode: SettingsReplicationMode = try reader.choice()
+        let mode: SettingsReplicationMode = try reader.enumCase()
         table.options.settingsReplication = mode
     }
 }

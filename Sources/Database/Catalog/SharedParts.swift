@@ -3,10 +3,9 @@ import DynamoAPI
 import GlobalReplication
 public import Primitives
 
-/// A part of what all regions of a global table have in common; each is changed by itself.
+/// An independently versioned part of the state that all regions of a global table share.
 ///
-/// Tags, policies and the protection against deletion are each region's own, and so is the stream
-/// of a strong table.
+/// Tags, policies, deletion protection and a strong table's stream are regional instead.
 public enum SharedPart: Hashable, Comparable, Sendable {
     case replica(RegionID)
     /// Billing mode, throughput and its bounds.
@@ -15,12 +14,12 @@ public enum SharedPart: Hashable, Comparable, Sendable {
     case tableClass
     case encryption
     case timeToLive
-    /// When regions were to give each other what they have of one that is gone.
-    case reunion
+    /// The last request for an anti-entropy repair after a region left.
+    case repair
     case index(String)
 
     static let settings: [SharedPart] = [
-        .capacity, .stream, .tableClass, .encryption, .timeToLive, .reunion,
+        .capacity, .stream, .tableClass, .encryption, .timeToLive, .repair,
     ]
 }
 
@@ -31,7 +30,7 @@ extension TableRecord {
             + self.options.globals.filter { $0.status != .deleting }.map { .index($0.name) }
     }
 
-    /// What regions compare of a part: nothing that passes by itself or is of one region only.
+    /// Encodes a part for comparison between regions, without transitional or regional state.
     private func sharedValue(of part: SharedPart) -> [UInt8] {
         var writer = ByteWriter()
         switch part {
@@ -46,8 +45,8 @@ extension TableRecord {
             writer.optional(self.options.onDemand) { $1.encode(into: &$0) }
             writer.optional(self.options.warm) { $1.encode(into: &$0) }
             self.options.throughputDates.encode(into: &writer)
-            writer.shared(self.options.capacity)
-        // When it began is each region's own.
+            writer.sharedCapacity(self.options.capacity)
+        // A stream's start time is regional.
         case .stream: writer.optional(self.settings.stream) { $0.u8($1.view.rawValue) }
         case .tableClass:
             writer.optional(self.settings.tableClass) { $0.u8($1.rawValue) }
@@ -58,32 +57,32 @@ extension TableRecord {
             }
         case .encryption: writer.optional(self.options.encryption) { $1.encode(into: &$0) }
         case .timeToLive:
-            writer.optional(self.options.timeToLive?.wanted) { $0.block($1) }
+            writer.optional(self.options.timeToLive?.desiredAttribute) { $0.block($1) }
             writer.optional(self.options.timeToLiveChangedAt) { $0.u64($1.nanoseconds) }
-        case .reunion: writer.varint(self.global?.reunions ?? 0)
+        case .repair: writer.varint(self.global?.repairCount ?? 0)
         case .index(let name):
-            writer.optional(self.options.wantedGlobal(named: name)) { writer, index in
+            writer.optional(self.options.liveGlobalIndex(named: name)) { writer, index in
                 var index = index
                 index.id = TableID(0)
                 index.status = .active
                 index.isAdded = false
                 index.encode(into: &writer)
-                writer.shared(index.capacity)
+                writer.sharedCapacity(index.capacity)
             }
         }
         return writer.bytes
     }
 
-    /// Equal in regions whose copies are.
+    /// A hash of all shared parts, equal in regions that have converged.
     public var sharedDigest: UInt64 {
         self.sharedParts.sorted().reduce(0) { sum, part in
             XXHash64.hash(self.sharedValue(of: part), seed: sum)
         }
     }
 
-    // MARK: Taking over
+    // MARK: Merging
 
-    private mutating func take(_ part: SharedPart, from other: TableRecord) {
+    private mutating func copyPart(_ part: SharedPart, from other: TableRecord) {
         switch part {
         case .replica(let region):
             if let replica = other.global?[region] { self.global?.insert(replica) }
@@ -94,7 +93,7 @@ extension TableRecord {
             self.options.onDemand = other.options.onDemand
             self.options.warm = other.options.warm
             self.options.throughputDates = other.options.throughputDates
-            self.options.capacity.follow(other.options.capacity)
+            self.options.capacity.copySharedState(from: other.options.capacity)
         case .stream:
             guard self.settings.stream?.view != other.settings.stream?.view else { break }
             self.settings.stream = other.settings.stream
@@ -104,74 +103,73 @@ extension TableRecord {
             self.options.classOverrides = other.options.classOverrides
         case .encryption: self.options.encryption = other.options.encryption
         case .timeToLive:
-            self.options.timeToLive.follow(other.options.timeToLive)
+            self.options.timeToLive.adopt(other.options.timeToLive)
             self.options.timeToLiveChangedAt = other.options.timeToLiveChangedAt
-        case .reunion: self.global?.reunions = other.global?.reunions ?? 0
+        case .repair: self.global?.repairCount = other.global?.repairCount ?? 0
         case .index(let name):
-            if let index = other.options.wantedGlobal(named: name) { self.options.take(index) }
+            if let index = other.options.liveGlobalIndex(named: name) { self.options.adoptIndex(index) }
         }
-        if let stamp = other.global?.stamp(of: part) { self.global?.note(part, stamp) }
+        if let timestamp = other.global?.timestamp(of: part) { self.global?.recordChange(of: part, at: timestamp) }
     }
 
-    /// Takes a part out whose last change, while it was there, has this stamp.
-    private mutating func drop(_ part: SharedPart, _ stamp: Stamp) {
+    /// Removes a part and keeps the timestamp of its last change as a tombstone.
+    private mutating func removePart(_ part: SharedPart, changedAt timestamp: HybridTimestamp) {
         switch part {
         case .replica(let region): self.global?.remove(region)
         case .index(let name):
-            for place in self.options.globals.indices where self.options.globals[place].name == name
-            { self.options.globals[place].status = .deleting }
-        case .capacity, .stream, .tableClass, .encryption, .timeToLive, .reunion:
+            for position in self.options.globals.indices where self.options.globals[position].name == name
+            { self.options.globals[position].status = .deleting }
+        case .capacity, .stream, .tableClass, .encryption, .timeToLive, .repair:
             preconditionFailure("a setting can be empty, and is there all the same")
         }
-        self.global?.note(part, stamp)
+        self.global?.recordChange(of: part, at: timestamp)
     }
 
-    /// This copy of a global table with all that another region's copy has seen beyond it.
+    /// Returns this record merged with another region's copy.
     ///
-    /// Copies that have seen the same are the same. Should they not be, all regions come to the one
-    /// with the greater digest.
+    /// Copies with equal versions should be equal. If they differ, the greater digest wins in all
+    /// regions.
     public func merged(with other: TableRecord) -> TableRecord {
         guard let mine = self.global, let theirs = other.global, mine.id == theirs.id else {
             return self
         }
         let ownParts = self.sharedParts
         let otherParts = other.sharedParts
-        let isMended =
+        let losesDigestTie =
             mine.version == theirs.version && self.sharedDigest < other.sharedDigest
         var next = self
-        // Those that are gone there have left their stamps.
+        // Parts removed in the other region still have their timestamps.
         let goneParts = theirs.changes.map(\.part).filter { !otherParts.contains($0) }
         for part in otherParts + goneParts {
             let isThere = otherParts.contains(part)
-            let stamp = theirs.stamp(of: part)
+            let timestamp = theirs.timestamp(of: part)
             let isKnown = ownParts.contains(part) || mine.changes.contains { $0.part == part }
-            let own = isKnown ? mine.stamp(of: part) : .zero
+            let own = isKnown ? mine.timestamp(of: part) : .zero
             // The removal of a part beats the change that it removed, also where copies differ.
-            let isGone = !isThere && own == stamp
-            let isBack = isThere && own == stamp && !ownParts.contains(part)
-            guard own < stamp || isGone || isMended && !isBack else { continue }
-            if isThere { next.take(part, from: other) } else { next.drop(part, stamp) }
+            let isGone = !isThere && own == timestamp
+            let isBack = isThere && own == timestamp && !ownParts.contains(part)
+            guard own < timestamp || isGone || losesDigestTie && !isBack else { continue }
+            if isThere { next.copyPart(part, from: other) } else { next.removePart(part, changedAt: timestamp) }
         }
-        if isMended {
+        if losesDigestTie {
             for part in ownParts where !otherParts.contains(part) {
-                next.drop(part, mine.stamp(of: part))
+                next.removePart(part, changedAt: mine.timestamp(of: part))
             }
         }
         next.global?.version = mine.version.merging(theirs.version)
         next.dropClashingIndexes()
-        next.options.fitIndexes(to: next.settings)
-        next.forgetFormerIndexes()
+        next.options.adjustIndexThroughput(to: next.settings)
+        next.pruneIndexTombstones()
         return next
     }
 
-    /// Of indexes that regions made at the same time, and that no table may have together, the
-    /// later ones go.
+    /// Drops the later of concurrently created indexes that cannot coexist.
     private mutating func dropClashingIndexes() {
         guard let global else { return }
         var keys = self.schema.attributes + self.options.locals.flatMap(\.keys.attributes)
         let indexes = self.options.globals.filter { $0.status != .deleting }
             .map { (part: SharedPart.index($0.name), definition: $0.definition) }
-            .sorted { global.stamp(of: $0.part) < global.stamp(of: $1.part) }
+            .sorted { global.timestamp(of: $0.part) < global.timestamp(of: $1.part) }
         var kept: [IndexDefinition] = []
         for index in indexes {
             let all = kept + [index.definition]
@@ -183,14 +181,13 @@ extension TableRecord {
                 keys += index.definition.definedAttributes
                 kept = all
             } else {
-                self.drop(index.part, global.stamp(of: index.part))
+                self.removePart(index.part, changedAt: global.timestamp(of: index.part))
             }
         }
     }
 
-    /// This record as a change of `old` that a region makes: stamped, if other regions are to have
-    /// it.
-    public func stamped(
+    /// Returns this record with a new timestamp on each shared part that differs from `old`.
+    public func timestamped(
         asChangeOf old: TableRecord,
         by region: RegionID,
         at wall: WallTime
@@ -200,35 +197,37 @@ extension TableRecord {
         next.global?.update(region) { $0.isProtected = self.settings.isDeletionProtected }
         let parts = next.sharedParts
         let former = old.sharedParts
-        let stamp = next.global!.nextStamp(by: region, at: wall)
+        let timestamp = next.global!.nextTimestamp(by: region, at: wall)
         var isChanged = false
         for part in parts + former.filter({ !parts.contains($0) })
         where next.sharedValue(of: part) != old.sharedValue(of: part) {
             isChanged = true
-            let last = parts.contains(part) ? stamp : next.global!.stamp(of: part)
-            next.global!.note(part, last)
+            let last = parts.contains(part) ? timestamp : next.global!.timestamp(of: part)
+            next.global!.recordChange(of: part, at: last)
         }
         guard isChanged else { return self }
-        next.global!.version = next.global!.version.replaced(by: stamp)
-        next.forgetFormerIndexes()
+        next.global!.version = next.global!.version.replaced(by: timestamp)
+        next.pruneIndexTombstones()
         return next
     }
 
-    /// Old copies that still show them are gone long before so many more have followed.
-    private mutating func forgetFormerIndexes() {
+    /// Keeps only the newest tombstones of dropped indexes.
+    ///
+    /// Stale copies that still list an index disappear long before that many more are dropped.
+    private mutating func pruneIndexTombstones() {
         let parts = self.sharedParts
         let former = (self.global?.changes ?? []).filter { change in
             guard case .index = change.part else { return false }
             return !parts.contains(change.part)
         }
         guard former.count > Self.formerIndexesMax else { return }
-        let oldest = former.sorted { $0.stamp < $1.stamp }.dropLast(Self.formerIndexesMax)
+        let oldest = former.sorted { $0.timestamp < $1.timestamp }.dropLast(Self.formerIndexesMax)
         self.global?.changes.removeAll { oldest.contains($0) }
     }
 
     private static let formerIndexesMax = 64
 
-    /// What other regions are told of a table: nothing that is this region's own.
+    /// The record as sent to other regions, without regional state.
     public var shared: TableRecord {
         var shared = self
         shared.settings.isDeletionProtected = false
@@ -243,13 +242,13 @@ extension TableRecord {
         shared.options.settingsReplication = nil
         shared.options.archive = nil
         shared.options.formerStreams = []
-        for holder in self.holders { shared[holder].state = self[holder].state.shared }
-        shared.lapsed = nil
+        for holder in self.capacityOwners { shared[holder].state = self[holder].state.shared }
+        shared.backfillLostAt = nil
         return shared
     }
 
-    /// What another region makes its replica of: a stream begins there anew.
-    public func copied(into catalog: Catalog, at wall: WallTime) -> TableRecord {
+    /// Returns the record for a new replica, which starts its own stream.
+    public func newReplicaRecord(in catalog: Catalog, at wall: WallTime) -> TableRecord {
         var copy = self.shared
         copy.settings.stream = self.settings.stream.map {
             catalog.newStream($0.view, of: self.name, at: wall)
@@ -258,34 +257,35 @@ extension TableRecord {
         copy.id = TableID(0)
         copy.version = 0
         copy.status = .creating
-        copy.options.beginAnew()
+        copy.options.resetForCreation()
         return copy
     }
 }
 
 extension TableOptions {
-    /// The indexes of a table that is made with them.
-    mutating func beginAnew() {
+    /// Resets the load and the indexes to their state at table creation.
+    mutating func resetForCreation() {
         self.load?.isFilled = false
         self.globals.removeAll { $0.status == .deleting }
-        for place in self.globals.indices {
-            self.globals[place].id = TableID(0)
-            self.globals[place].status = .creating
-            self.globals[place].isAdded = false
+        for position in self.globals.indices {
+            self.globals[position].id = TableID(0)
+            self.globals[position].status = .creating
+            self.globals[position].isAdded = false
         }
     }
 }
 
 extension ByteWriter {
-    /// Nothing where there is nothing to share: nodes before format 12 come to the same digest.
-    fileprivate mutating func shared(_ state: CapacityState) {
+    /// Writes the shared capacity state, or nothing if it is empty, to match digests before format
+    /// 12.
+    fileprivate mutating func sharedCapacity(_ state: CapacityState) {
         if !state.shared.isEmpty { state.shared.encode(into: &self) }
     }
 }
 
 extension TimeToLive {
-    /// The attribute that items are to expire by, as soon as what passes has passed.
-    fileprivate var wanted: [UInt8]? {
+    /// The expiry attribute once any transition has completed.
+    fileprivate var desiredAttribute: [UInt8]? {
         switch self.status {
         case .enabling, .enabled: self.attribute
         case .disabling, .disabled: nil
@@ -294,10 +294,10 @@ extension TimeToLive {
 }
 
 extension TimeToLive? {
-    /// Turns to what another region has.
-    fileprivate mutating func follow(_ other: TimeToLive?) {
-        guard self?.wanted != other?.wanted else { return }
-        if let attribute = other?.wanted {
+    /// Starts a transition to another region's setting.
+    fileprivate mutating func adopt(_ other: TimeToLive?) {
+        guard self?.desiredAttribute != other?.desiredAttribute else { return }
+        if let attribute = other?.desiredAttribute {
             self = TimeToLive(attribute: attribute, status: .enabling)
         } else {
             self?.status = .disabling
@@ -307,23 +307,23 @@ extension TimeToLive? {
 
 extension TableOptions {
     /// The index of this name, unless it is going.
-    fileprivate func wantedGlobal(named name: String) -> IndexRecord? {
+    fileprivate func liveGlobalIndex(named name: String) -> IndexRecord? {
         self.globals.first { $0.name == name && $0.status != .deleting }
     }
 
     /// Takes over another region's index: its throughput, or all of it if it is not the same one.
-    fileprivate mutating func take(_ index: IndexRecord) {
-        if let place = self.globals.firstIndex(where: { $0.name == index.name }) {
-            if self.globals[place].definition == index.definition,
-                self.globals[place].status != .deleting
+    fileprivate mutating func adoptIndex(_ index: IndexRecord) {
+        if let position = self.globals.firstIndex(where: { $0.name == index.name }) {
+            if self.globals[position].definition == index.definition,
+                self.globals[position].status != .deleting
             {
-                self.globals[place].throughput = index.throughput
-                self.globals[place].onDemand = index.onDemand
-                self.globals[place].warm = index.warm
-                self.globals[place].capacity.follow(index.capacity)
+                self.globals[position].throughput = index.throughput
+                self.globals[position].onDemand = index.onDemand
+                self.globals[position].warm = index.warm
+                self.globals[position].capacity.copySharedState(from: index.capacity)
                 return
             }
-            self.globals.remove(at: place)
+            self.globals.remove(at: position)
         }
         var added = index
         added.id = TableID(0)
@@ -333,17 +333,17 @@ extension TableOptions {
         self.globals.append(added)
     }
 
-    /// An index that one region made while another changed the billing mode has the throughput of
-    /// the former mode.
-    fileprivate mutating func fitIndexes(to settings: TableSettings) {
-        for place in self.globals.indices {
+    /// Matches index throughput to the billing mode, which another region may have changed
+    /// concurrently.
+    fileprivate mutating func adjustIndexThroughput(to settings: TableSettings) {
+        for position in self.globals.indices {
             if settings.billingMode == .payPerRequest {
-                self.globals[place].throughput = .none
+                self.globals[position].throughput = .none
             } else {
-                if self.globals[place].throughput == .none {
-                    self.globals[place].throughput = settings.throughput
+                if self.globals[position].throughput == .none {
+                    self.globals[position].throughput = settings.throughput
                 }
-                self.globals[place].onDemand = nil
+                self.globals[position].onDemand = nil
             }
         }
     }

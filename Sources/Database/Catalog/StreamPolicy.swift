@@ -27,7 +27,7 @@ extension TableOptions {
 extension TableRecord {
     /// Returns the current or former stream with this label, even if its records have expired.
     public func stream(labeled label: String) -> StreamDescription? {
-        self.everyStream.first { Timestamp.label($0.enabledAt) == label }
+        self.allStreams.first { TimestampFormat.label($0.enabledAt) == label }
     }
 }
 

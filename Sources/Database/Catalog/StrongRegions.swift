@@ -3,7 +3,7 @@ public import Primitives
 
 /// The three regions of a strong table; fixed when it becomes one, and the same in every copy.
 public struct StrongRegions: Equatable, Sendable {
-    /// The region in which it was made strong first, a witness last.
+    /// The voting regions, with the creating region first and any witness last.
     public let voters: [RegionID]
     public let hasWitness: Bool
 
@@ -12,7 +12,7 @@ public struct StrongRegions: Equatable, Sendable {
         self.hasWitness = hasWitness
     }
 
-    /// It votes and keeps the log, and has no table that anybody could ask for.
+    /// The region that votes and keeps the log but has no readable table.
     public var witness: RegionID? { self.hasWitness ? self.voters.last : nil }
 
     func encode(into writer: inout ByteWriter) {
@@ -36,25 +36,26 @@ extension GlobalState {
     public func sharesLog(in own: RegionID) -> Bool {
         guard self.strong != nil else { return false }
         return self.replicas.contains {
-            $0.region != own && ($0.isFilled || $0.status != .deleting)
+            $0.region != own && ($0.isBackfilled || $0.status != .deleting)
         }
     }
 
-    /// Whether a region is to keep the table for itself.
-    public func isLast(_ own: RegionID) -> Bool {
+    /// Whether `own` is the only replica that is not being deleted.
+    public func isSoleSurvivor(_ own: RegionID) -> Bool {
         self.replicas.allSatisfy { ($0.region == own) == ($0.status != .deleting) }
     }
 
-    /// Whether a region has a strong table that all leave: the one that was to keep it is lost.
+    /// Whether all replicas of a strong table are being deleted because the chosen survivor was
+    /// lost.
     public func lacksSurvivor(in own: RegionID) -> Bool {
-        self.strong != nil && self[own]?.isFilled == true
+        self.strong != nil && self[own]?.isBackfilled == true
             && self.replicas.allSatisfy { $0.status == .deleting }
     }
 
-    /// All other regions are to leave.
-    mutating func leave(to own: RegionID) {
+    /// Makes `own` active and starts deleting all other replicas.
+    mutating func removeAllReplicas(except own: RegionID) {
         for replica in self.replicas {
-            self.mark(replica.region, replica.region == own ? .active : .deleting)
+            self.setStatus(of: replica.region, to: replica.region == own ? .active : .deleting)
         }
     }
 }
@@ -65,20 +66,20 @@ extension TableRecord {
     /// Whether it has served as a strong table, and regions leave it.
     public var isDissolving: Bool {
         self.isStrong
-            && self.global?.replicas.contains { $0.isFilled && $0.status == .deleting } == true
+            && self.global?.replicas.contains { $0.isBackfilled && $0.status == .deleting } == true
     }
 
     public func isWitness(in region: RegionID) -> Bool { self.global?.strong?.witness == region }
 }
 
 extension Catalog {
-    /// The tables that people know of: the record of a witness is none.
+    /// The tables that clients can see, which excludes witness records.
     public var visibleTables: [TableRecord] {
         self.tables.filter { !$0.isWitness(in: self.region) }
     }
 
-    /// What a table is found by here: a witness leaves its name free for others.
-    func key(of table: TableRecord) -> String {
+    /// Returns the table's name, or a synthetic key for a witness so that the name stays free.
+    func lookupKey(of table: TableRecord) -> String {
         guard let global = table.global, table.isWitness(in: self.region) else { return table.name }
         return Self.witnessKey(global.id)
     }
@@ -87,7 +88,7 @@ extension Catalog {
         "witness of \(id.region.rank) \(id.table.number) \(id.createdAt.nanoseconds)"
     }
 
-    /// This region's part of a global table, be it a witness.
+    /// Returns the position of this region's replica or witness of a global table.
     public func position(named name: String, _ id: GlobalTableID) -> Int? {
         if let position = self.position(named: name), self.tables[position].global?.id == id {
             return position

@@ -23,7 +23,7 @@ public final class TableLayout: Sendable {
     fileprivate let serves: Bool
     fileprivate let isUnsettled: Bool
     /// The global table and the time of joining that replicated changes must name.
-    private let membership: (id: GlobalTableID, joined: Stamp)?
+    private let membership: (id: GlobalTableID, joined: HybridTimestamp)?
 
     fileprivate init(_ table: TableRecord, key: String, in region: RegionID) {
         self.id = table.id
@@ -31,7 +31,7 @@ public final class TableLayout: Sendable {
         self.locals = table.options.locals
         self.globals = table.options.globals
         self.isCreatingIndexes =
-            table.isBeingMade(in: region) || self.globals.contains { $0.status == .creating }
+            table.isBeingCreated(in: region) || self.globals.contains { $0.status == .creating }
         self.awaitsLoadOrArchive =
             table.options.load?.isFilled == true || table.awaitsArchive(in: region)
         self.version = table.version
@@ -42,8 +42,8 @@ public final class TableLayout: Sendable {
             || table.global?.replicas.contains {
                 $0.status == .creating || $0.status == .deleting || $0.disassociation != nil
             } == true
-        if let global = table.global, let joined = global.joined(region), !table.isStrong,
-            !table.hasLapsed(in: region)
+        if let global = table.global, let joined = global.joinTimestamp(of: region), !table.isStrong,
+            !table.mustRejoin(in: region)
         {
             self.membership = (global.id, joined)
         } else {
@@ -55,7 +55,7 @@ public final class TableLayout: Sendable {
     ///
     /// While a region was not a member, deletions elsewhere may have left no tombstone. Changes
     /// that were sent to it earlier would bring those items back.
-    public func acceptsChanges(for id: GlobalTableID, joined: Stamp) -> Bool {
+    public func acceptsChanges(for id: GlobalTableID, joined: HybridTimestamp) -> Bool {
         guard let membership else { return false }
         return membership.id == id && membership.joined == joined
     }
@@ -95,7 +95,7 @@ extension Catalog {
                 layouts.append(layout)
             } else {
                 let table = self.tables[position]
-                layouts.append(TableLayout(table, key: self.key(of: table), in: self.region))
+                layouts.append(TableLayout(table, key: self.lookupKey(of: table), in: self.region))
             }
         }
         self.layouts = layouts
@@ -116,7 +116,7 @@ extension Operation {
         case .transactGetItems(let request): request.gets.map(\.table)
         case .transactWriteItems(let request): request.actions.map(\.table)
         case .statement(let statement): statement.tables
-        case .table, .stream, .load, .answered: []
+        case .table, .stream, .load, .immediate: []
         }
     }
 }

@@ -60,7 +60,7 @@ extension StreamDescription {
     }
 
     init(decoding reader: inout ByteReader) throws(DecodingError) {
-        self.init(view: try reader.choice(), enabledAt: try reader.time())
+        self.init(view: try reader.enumCase(), enabledAt: try reader.time())
     }
 }
 
@@ -71,7 +71,7 @@ extension TimeToLive {
     }
 
     init(decoding reader: inout ByteReader) throws(DecodingError) {
-        self.init(attribute: try reader.block(), status: try reader.choice())
+        self.init(attribute: try reader.block(), status: try reader.enumCase())
     }
 }
 

@@ -2,7 +2,7 @@ public import DataModel
 public import DynamoAPI
 public import Primitives
 
-/// What a table has besides its key, its settings and its regions.
+/// A table's configuration other than its key schema, settings and regions.
 public struct TableOptions: Equatable, Sendable {
     public var locals: [IndexDefinition] = []
     /// Global secondary indexes and vector indexes, which have partitions of their own.
@@ -21,25 +21,24 @@ public struct TableOptions: Equatable, Sendable {
     var classOverrides: [ClassOverride] = []
     /// When time to live was last switched on or off.
     public var timeToLiveChangedAt: WallTime?
-    /// Of this region alone, as is the policy.
+    /// The table's tags, which like its policy are regional.
     public var tags: [Tag] = []
     public var policy: ResourcePolicy?
     /// A stream was switched on, and not every partition of this region is known to keep it yet.
     public var isStreamOpening = false
-    /// Of the stream that is switched on.
+    /// The tags of the enabled stream.
     public var streamTags: [Tag] = []
     /// The policies of this region's current and former streams.
     var streamPolicies: [StreamPolicy] = []
-    /// Functions that are called with what streams of this region tell, in the order of their
-    /// numbers.
+    /// The event source mappings of this region's streams, sorted by number.
     public var triggers: [Trigger] = []
-    /// Of this region; one of them is active at most.
+    /// This region's Kinesis destinations, of which at most one is active.
     public var kinesis: [KinesisDestination] = []
-    /// Of this region.
+    /// This region's archive for backups.
     public var archive: TableArchive?
-    /// Whether UpdateTable refuses to disassociate this region's replica.
+    /// Whether UpdateTable rejects disassociating this region's replica.
     public var isDisassociationProtected = true
-    /// Until it serves.
+    /// The restore or import that fills the table before it serves.
     public var load: TableLoad?
     /// Streams that were switched off in this region, the last at the end.
     public internal(set) var formerStreams: [FormerStream] = []
@@ -80,11 +79,11 @@ public struct FormerStream: Equatable, Sendable {
 extension TableOptions {
     private static let formerStreamsMax = 20
 
-    /// Another stream, or none, takes the place of this one.
-    mutating func retire(_ stream: StreamDescription, at time: WallTime) {
+    /// Moves a disabled or replaced stream to ``formerStreams``.
+    mutating func retireStream(_ stream: StreamDescription, at time: WallTime) {
         self.streamTags = []
         self.formerStreams.append(FormerStream(stream: stream, disabledAt: time))
-        // The last one is named by DescribeTable for good.
+        // DescribeTable shows the latest stream permanently.
         self.formerStreams.removeFirst(max(0, self.formerStreams.count - Self.formerStreamsMax))
         let kept = self.formerStreams.map(\.stream.enabledAt)
         self.streamPolicies.removeAll { !kept.contains($0.stream) }

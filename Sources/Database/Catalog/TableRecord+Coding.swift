@@ -45,7 +45,7 @@ extension TableRecord {
         writer.u64(self.createdAt.nanoseconds)
         writer.u8(self.status.rawValue)
         writer.optional(self.global) { $1.encode(into: &$0) }
-        writer.optional(self.lapsed) { $1.encode(into: &$0) }
+        writer.optional(self.backfillLostAt) { $1.encode(into: &$0) }
         self.options.encode(into: &writer)
         for state in states where kind >= Self.capacityKind { state.encode(into: &writer) }
         if kind >= Self.backupKind { self.options.encodeBackups(into: &writer) }
@@ -67,9 +67,9 @@ extension TableRecord {
         self.partitionCount = partitionCount
         self.settings = try TableSettings(decoding: &reader)
         self.createdAt = try reader.time()
-        self.status = try reader.choice()
+        self.status = try reader.enumCase()
         self.global = try reader.bool() ? try GlobalState(decoding: &reader) : nil
-        self.lapsed = try reader.bool() ? try Stamp(from: &reader) : nil
+        self.backfillLostAt = try reader.bool() ? try HybridTimestamp(from: &reader) : nil
         self.options = try TableOptions(decoding: &reader)
         guard kind >= Self.capacityKind else { return }
         self.options.capacity = try CapacityState(decoding: &reader)
@@ -100,11 +100,11 @@ extension TableSettings {
     }
 
     public init(decoding reader: inout ByteReader) throws(DecodingError) {
-        self.billingMode = try reader.choice()
+        self.billingMode = try reader.enumCase()
         self.payPerRequestSince = try reader.optionalTime()
         self.throughput = try ProvisionedThroughput(decoding: &reader)
         self.stream = try reader.bool() ? try StreamDescription(decoding: &reader) : nil
-        self.tableClass = try reader.bool() ? try reader.choice() as TableClass : nil
+        self.tableClass = try reader.bool() ? try reader.enumCase() as TableClass : nil
         self.isDeletionProtected = try reader.bool()
     }
 }

@@ -3,7 +3,7 @@ public import DynamoAPI
 public import GlobalReplication
 public import Primitives
 
-/// What an UpdateTable may change besides the regions.
+/// The settings that UpdateTable can change, other than the regions.
 public struct TableSettings: Equatable, Sendable {
     public var billingMode: BillingMode
     public var payPerRequestSince: WallTime?
@@ -36,14 +36,14 @@ public struct TableRecord: Equatable, Sendable {
     public var version: UInt64 = 0
     public var name: String
     public var schema: KeySchema
-    /// Of the table and of each of its global indexes, in every region; fixed when it is made.
+    /// The initial partition count of the table and of each global index, equal in all regions.
     public var partitionCount: Int
     public var settings: TableSettings
     public var createdAt: WallTime
     public var status: TableStatus
     public var global: GlobalState?
-    /// When this region lost what it had been given as a new replica: it must join after that.
-    public var lapsed: Stamp?
+    /// The version at which this new replica lost its backfilled data; it must rejoin after that.
+    public var backfillLostAt: HybridTimestamp?
     public var options: TableOptions
 
     public init(
@@ -68,25 +68,25 @@ public struct TableRecord: Equatable, Sendable {
         self.options = options
     }
 
-    /// True while items may be read and written in a region: not while the table is made or deleted
-    /// there, nor while it is still given what other regions hold.
+    /// Whether items may be read and written in a region, which excludes creation, backfill and
+    /// deletion.
     public func serves(in region: RegionID) -> Bool { self.status.serves(in: region, self.global) }
 
     /// Whether a region does not serve the table yet.
-    public func isBeingMade(in region: RegionID) -> Bool {
+    public func isBeingCreated(in region: RegionID) -> Bool {
         self.status == .creating || self.global?.status(of: region) == .creating
     }
 
-    /// Whether its partitions tell the catalog's leader that they are led: the region does not
-    /// serve the table yet, or fills another one.
-    public func isWatched(in region: RegionID) -> Bool {
-        self.isBeingMade(in: region)
+    /// Whether partitions must report their leadership because the table is being created or is
+    /// backfilling another region.
+    public func needsReadinessReports(in region: RegionID) -> Bool {
+        self.isBeingCreated(in: region)
             || self.global?.replicas.contains {
-                $0.sponsor == region && $0.status == .creating && !$0.isFilled
+                $0.backfillSource == region && $0.status == .creating && !$0.isBackfilled
             } == true
     }
 
-    /// Whether nothing that the table holds in a region is there alone.
+    /// Whether the region holds no data that exists only there.
     func isReplaceable(in region: RegionID) -> Bool {
         // A strong replica may have voted.
         guard let global, global.strong == nil, let replica = global[region],
@@ -95,25 +95,25 @@ public struct TableRecord: Equatable, Sendable {
             return self.status == .creating
         }
         // All others may have gone since they filled it.
-        return !replica.isFilled
+        return !replica.isBackfilled
             || global.replicas.contains { $0.region != region && $0.status == .active }
     }
 
-    /// Whether a region is still to join anew.
+    /// Whether a region must join again because its partitions were replaced.
     ///
-    /// What the others sent it was for partitions that are gone, and so is what they say of it:
-    /// they may not have heard yet.
-    public func hasLapsed(in region: RegionID) -> Bool {
-        guard let lapsed, let replica = self.global?[region] else { return false }
-        return replica.joined <= lapsed
+    /// Until the other regions learn of this, their changes and reports refer to the old
+    /// partitions.
+    public func mustRejoin(in region: RegionID) -> Bool {
+        guard let backfillLostAt, let replica = self.global?[region] else { return false }
+        return replica.joined <= backfillLostAt
     }
 
-    /// The table as it was when it was to be made, of other partitions.
-    mutating func beginAnew(in region: RegionID) {
+    /// Resets the table to its state at creation, for new partitions.
+    mutating func resetForCreation(in region: RegionID) {
         self.status = .creating
-        self.options.beginAnew()
+        self.options.resetForCreation()
         if let global, global.status(of: region) == .creating {
-            self.lapsed = global.version.stamp
+            self.backfillLostAt = global.version.timestamp
         }
     }
 
@@ -125,11 +125,11 @@ public struct TableRecord: Equatable, Sendable {
         self.options.isStreamOpening ? self.settings.stream : nil
     }
 
-    /// Whether partitions have yet to say that they keep their changes for a stream or an export.
+    /// Whether partitions have yet to confirm that they retain changes for a stream or export.
     var awaitsShards: Bool { self.options.isStreamOpening || self.beginningExport != nil }
 
-    /// Whether the catalog's leader has something to do about it, some time.
-    public var isPassing: Bool {
+    /// Whether the table has a transitional state for the catalog's leader to complete.
+    public var isInTransition: Bool {
         if self.status != .active || self.awaitsShards || self.hasFormerCapacity { return true }
         if self.options.globals.contains(where: { $0.status != .active }) { return true }
         switch self.options.timeToLive?.status {

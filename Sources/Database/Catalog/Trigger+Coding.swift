@@ -88,8 +88,8 @@ extension KinesisDestination {
 
     init(decoding reader: inout ByteReader) throws(DecodingError) {
         let stream = try reader.string()
-        let status: Status = try reader.choice()
-        let precision: Precision = try reader.choice()
+        let status: Status = try reader.enumCase()
+        let precision: Precision = try reader.enumCase()
         let number = try reader.varint()
         let enabledAt = try reader.time()
         self.init(stream, precision, number: number, enabledAt: enabledAt)

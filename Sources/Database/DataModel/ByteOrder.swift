@@ -65,25 +65,25 @@ public enum ByteOrder {
         guard let first = part.first else { return true }
         // Most windows differ at once. Where many begin alike, comparing each would take the
         // product of both lengths: minutes for one request.
-        var patience = 4 * whole.count
+        var budget = 4 * whole.count
         var offset = 0
         while offset + part.count <= whole.count {
             if whole[offset] == first {
-                guard patience > 0 else {
+                guard budget > 0 else {
                     let rest = UnsafeRawBufferPointer(rebasing: whole[offset...])
-                    return self.containsRepetitive(rest, part)
+                    return self.containsByKMP(rest, part)
                 }
-                let shared = self.sharedCount(rest: whole, from: offset, part)
+                let shared = self.matchLength(rest: whole, from: offset, part)
                 if shared == part.count { return true }
-                patience -= shared
+                budget -= shared
             }
             offset += 1
         }
         return false
     }
 
-    /// How many bytes of `part` stand at a place that has room for all of them.
-    private static func sharedCount(
+    /// Returns how many leading bytes of `part` match at an offset with room for all of it.
+    private static func matchLength(
         rest: UnsafeRawBufferPointer,
         from start: Int,
         _ part: UnsafeRawBufferPointer
@@ -101,11 +101,11 @@ public enum ByteOrder {
 
     /// Looks at each byte of `whole` about twice, however often `part` nearly occurs (Knuth,
     /// Morris, Pratt 1977).
-    private static func containsRepetitive(
+    private static func containsByKMP(
         _ whole: UnsafeRawBufferPointer,
         _ part: UnsafeRawBufferPointer
     ) -> Bool {
-        // By length of a beginning of `part`: of its own beginnings the longest that it ends with.
+        // For each prefix length of `part`, the longest proper prefix that is also its suffix.
         var borders = [Int32](repeating: 0, count: part.count + 1)
         var border = 0
         for index in 1..<part.count {

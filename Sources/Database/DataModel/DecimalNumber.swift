@@ -9,7 +9,7 @@ public enum NumberError: Error, Hashable, Sendable {
     /// More than 38 significant digits.
     case tooManyDigits
 
-    /// DynamoDB's words for the error; after those of ``malformed`` it repeats the offending text.
+    /// DynamoDB's message for the error; for ``malformed`` it appends the offending text.
     public var message: String {
         switch self {
         case .malformed: "The parameter cannot be converted to a numeric value"
@@ -109,7 +109,7 @@ public struct DecimalNumber: Hashable, Comparable, Sendable {
         self = try result.get()
     }
 
-    public static func < (lhs: Self, rhs: Self) -> Bool {
+    public static func < (_ lhs: Self, _ rhs: Self) -> Bool {
         if lhs.word0 != rhs.word0 { return lhs.word0 < rhs.word0 }
         if lhs.word1 != rhs.word1 { return lhs.word1 < rhs.word1 }
         return lhs.word2 < rhs.word2

@@ -16,7 +16,7 @@ public struct IndexKeys: Hashable, Sendable {
         self.sort = sort
     }
 
-    /// Of a table itself.
+    /// Creates the keys of the base table.
     public init(_ schema: KeySchema) {
         self.init(partition: [schema.partitionKey], sort: schema.sortKey.map { [$0] } ?? [])
     }
@@ -60,7 +60,7 @@ public struct IndexDefinition: Hashable, Sendable {
         }
     }
 
-    /// What the index holds of an item.
+    /// Returns the item's projection into this index.
     public func image(of item: Item, _ table: KeySchema) -> Item {
         let image = self.projectedNames(table).map { item.projected($0) } ?? item
         return self.vector?.packing(image) ?? image

@@ -1,6 +1,6 @@
-/// From the key of an entry back to the attributes that it was made of.
+/// Decodes an index entry's key into its attributes.
 extension IndexDefinition {
-    /// The keys of index and table that an entry of a global index lies under.
+    /// Returns the index and table key attributes of a global index entry.
     public func keyItem(ofGlobal key: ItemKey, _ table: KeySchema) -> Item {
         let prefix = key.partitionPrefix
         var map = AttributeMap()
@@ -9,22 +9,22 @@ extension IndexDefinition {
         } else {
             var rest = prefix[ItemKey.bytesMin...]
             for attribute in self.keys.partition {
-                Self.set(Self.closed(&rest)[...], attribute, in: &map)
+                Self.set(Self.readTerminated(&rest)[...], attribute, in: &map)
             }
         }
         var rest = key.bytes[prefix.count...]
         for attribute in self.keys.sort {
-            Self.set(Self.closed(&rest)[...], attribute, in: &map)
+            Self.set(Self.readTerminated(&rest)[...], attribute, in: &map)
         }
         return self.adding(ItemKey(trusted: Array(rest)), table, to: map)
     }
 
-    /// The keys of index and table that an entry of a local index lies under.
+    /// Returns the index and table key attributes of a local index entry.
     public func keyItem(ofLocal key: [UInt8], _ table: KeySchema) -> Item {
         let prefix = ItemKey(trusted: Array(key[1...])).partitionPrefix
         var rest = key[(1 + prefix.count)...]
         var map = AttributeMap()
-        Self.set(Self.closed(&rest)[...], self.keys.sort[0], in: &map)
+        Self.set(Self.readTerminated(&rest)[...], self.keys.sort[0], in: &map)
         return self.adding(ItemKey(trusted: prefix + rest), table, to: map)
     }
 
@@ -45,8 +45,8 @@ extension IndexDefinition {
         map[attribute.name] = ItemKey.decoded(bytes, attribute.type)
     }
 
-    /// Takes one closed value off the front.
-    static func closed(_ bytes: inout ArraySlice<UInt8>) -> [UInt8] {
+    /// Consumes and unescapes one terminated value.
+    static func readTerminated(_ bytes: inout ArraySlice<UInt8>) -> [UInt8] {
         var value: [UInt8] = []
         while let byte = bytes.popFirst() {
             guard byte == 0 else {

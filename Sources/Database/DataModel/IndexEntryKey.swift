@@ -1,18 +1,17 @@
 import Primitives
 
-/// Where entries of secondary indexes lie: byte order is the order of pages.
+/// Encodes the keys of secondary index entries so that byte order is query order.
 ///
 /// ```
 /// global: token u64 BE | length u16 BE | partition key | sort keys | key of the item
 /// local:  number u8 | token u64 BE | length u16 BE | partition key | sort key | item's sort key
 /// ```
 ///
-/// A single partition key stands as it is, so that a global index spreads as a table with that key
-/// does. Wherever more follows, values are closed: 0x00 becomes 0x00 0xFF, and 0x00 0x00 ends it,
-/// so that a value lies before all that begin with it. A global entry is a valid ``ItemKey``.
+/// A single-attribute partition key is stored verbatim, so the index is distributed like a table
+/// with that key. Other values are escaped (0x00 becomes 0x00 0xFF) and terminated by 0x00 0x00, so
+/// that a value sorts before its extensions. A global entry's key is a valid ``ItemKey``.
 extension IndexDefinition {
-    /// The key of an item's entry in a global index; nil when it has none: an attribute of the key
-    /// is missing, or cannot be one.
+    /// Returns an item's key in a global index, or nil if a key attribute is missing or invalid.
     public func globalKey(of item: Item, at key: ItemKey) -> ItemKey? {
         self.vector?.accepts(item) == false ? nil : self.entryKey(of: item, at: key)
     }
@@ -24,25 +23,25 @@ extension IndexDefinition {
     }
 
     private func entryKey(of item: Item, at key: ItemKey) -> ItemKey? {
-        var bytes = Self.room(forMoreThan: key.bytes.count)
+        var bytes = Self.keyBuffer(reserving: key.bytes.count)
         for attribute in self.keys.partition {
             guard let value = Self.keyBytes(attribute, of: item, isSortKey: false) else {
                 return nil
             }
             self.append(partition: value, to: &bytes)
         }
-        Self.seal(&bytes)
+        Self.fillHeader(&bytes)
         for attribute in self.keys.sort {
             guard let value = Self.keyBytes(attribute, of: item, isSortKey: true) else {
                 return nil
             }
-            Self.close(value, into: &bytes)
+            Self.appendTerminated(value, to: &bytes)
         }
         bytes.append(contentsOf: key.bytes)
         return ItemKey(trusted: bytes)
     }
 
-    /// The key of an item's entry in the local index of this number, or nil as above.
+    /// Returns an item's key in a local index, or nil if the sort key is missing or invalid.
     public func localKey(_ number: UInt8, of item: Item, at key: ItemKey) -> [UInt8]? {
         guard let attribute = self.keys.sort.first,
             let sort = Self.keyBytes(attribute, of: item, isSortKey: true)
@@ -50,20 +49,20 @@ extension IndexDefinition {
         var bytes: [UInt8] = [number]
         bytes.reserveCapacity(key.bytes.count + sort.count + 8)
         bytes.append(contentsOf: key.partitionPrefix)
-        Self.close(sort, into: &bytes)
+        Self.appendTerminated(sort, to: &bytes)
         bytes.append(contentsOf: key.sortKeyBytes)
         return bytes
     }
 
-    /// What all entries of one partition key of a global index begin with.
+    /// Returns the common prefix of a global index's entries with one partition key.
     public func partitionPrefix(_ values: [PackedValue]) throws(KeyError) -> [UInt8] {
         precondition(values.count == self.keys.partition.count)
-        var bytes = Self.room(forMoreThan: 0)
+        var bytes = Self.keyBuffer(reserving: 0)
         for (attribute, value) in zip(self.keys.partition, values) {
             let value = try ItemKey.keyBytes(value, attribute, isSortKey: false)
             self.append(partition: value, to: &bytes)
         }
-        Self.seal(&bytes)
+        Self.fillHeader(&bytes)
         return bytes
     }
 
@@ -75,7 +74,7 @@ extension IndexDefinition {
     }
 
     /// The beginning of a key, with zeros for its token and length.
-    private static func room(forMoreThan count: Int) -> [UInt8] {
+    private static func keyBuffer(reserving count: Int) -> [UInt8] {
         var writer = ByteWriter(reserving: ItemKey.bytesMin + count + 64)
         writer.u64(0)
         writer.u16(0)
@@ -83,12 +82,12 @@ extension IndexDefinition {
     }
 
     private func append(partition value: ArraySlice<UInt8>, to bytes: inout [UInt8]) {
-        guard self.keys.partition.count == 1 else { return Self.close(value, into: &bytes) }
+        guard self.keys.partition.count == 1 else { return Self.appendTerminated(value, to: &bytes) }
         bytes.append(contentsOf: value)
     }
 
-    /// Writes token and length before a partition key that is whole.
-    private static func seal(_ bytes: inout [UInt8]) {
+    /// Fills in the token and length once the partition key is complete.
+    private static func fillHeader(_ bytes: inout [UInt8]) {
         bytes.withUnsafeMutableBytes { bytes in
             let key = UnsafeRawBufferPointer(rebasing: bytes[ItemKey.bytesMin...])
             bytes.storeBytes(of: XXHash64.hash(key).bigEndian, as: UInt64.self)
@@ -96,14 +95,14 @@ extension IndexDefinition {
         }
     }
 
-    private static func close(_ value: ArraySlice<UInt8>, into bytes: inout [UInt8]) {
-        self.open(value, into: &bytes)
+    private static func appendTerminated(_ value: ArraySlice<UInt8>, to bytes: inout [UInt8]) {
+        self.appendEscaped(value, to: &bytes)
         bytes.append(0)
         bytes.append(0)
     }
 
-    /// A value that may go on: what begins with it follows.
-    private static func open(_ value: ArraySlice<UInt8>, into bytes: inout [UInt8]) {
+    /// Appends an escaped value without a terminator, so that it can serve as a prefix.
+    private static func appendEscaped(_ value: ArraySlice<UInt8>, to bytes: inout [UInt8]) {
         guard value.contains(0) else { return bytes.append(contentsOf: value) }
         for byte in value {
             bytes.append(byte)
@@ -112,13 +111,13 @@ extension IndexDefinition {
     }
 }
 
-/// What a query asks of an index's key.
+/// A query's condition on an index key.
 public struct IndexRange: Equatable, Sendable {
     /// One for each attribute of the partition key.
     public var partition: [AttributeValue]
-    /// Of the first sort keys.
+    /// The values of the leading sort key attributes.
     public var equal: [AttributeValue]
-    /// Of the sort key behind these.
+    /// The bounds on the next sort key attribute.
     public var last: SortKeyBounds
 
     public init(partition: [AttributeValue], equal: [AttributeValue], last: SortKeyBounds) {
@@ -132,7 +131,7 @@ extension IndexDefinition {
     /// The range of a global index's entries.
     public func globalBounds(_ range: IndexRange) throws(KeyError) -> KeyBounds {
         let prefix = try self.partitionPrefix(range.partition.map { PackedValue($0) })
-        return try self.bounds(range, behind: prefix)
+        return try self.bounds(range, prefix: prefix)
     }
 
     /// The range of the entries of the local index of this number.
@@ -142,14 +141,14 @@ extension IndexDefinition {
         _ table: KeySchema
     ) throws(KeyError) -> KeyBounds {
         let prefix = try ItemKey.partitionPrefix(table, range.partition[0])
-        return try self.bounds(range, behind: [number] + prefix)
+        return try self.bounds(range, prefix: [number] + prefix)
     }
 
-    private func bounds(_ range: IndexRange, behind prefix: [UInt8]) throws(KeyError) -> KeyBounds {
+    private func bounds(_ range: IndexRange, prefix: [UInt8]) throws(KeyError) -> KeyBounds {
         var start = prefix
         for (attribute, value) in zip(self.keys.sort, range.equal) {
             let value = PackedValue(value)
-            Self.close(try ItemKey.keyBytes(value, attribute, isSortKey: true), into: &start)
+            Self.appendTerminated(try ItemKey.keyBytes(value, attribute, isSortKey: true), to: &start)
         }
         let position = range.equal.count
         let end = KeyBounds.end(of: start)
@@ -158,7 +157,7 @@ extension IndexDefinition {
         let closed = { (value: AttributeValue) throws(KeyError) -> [UInt8] in
             var bytes = start
             let value = PackedValue(value)
-            Self.close(try ItemKey.keyBytes(value, attribute, isSortKey: true), into: &bytes)
+            Self.appendTerminated(try ItemKey.keyBytes(value, attribute, isSortKey: true), to: &bytes)
             return bytes
         }
         switch range.last {
@@ -177,7 +176,7 @@ extension IndexDefinition {
         case .beginsWith(let value):
             let value = PackedValue(value)
             var first = start
-            Self.open(try ItemKey.keyBytes(value, attribute, isSortKey: true), into: &first)
+            Self.appendEscaped(try ItemKey.keyBytes(value, attribute, isSortKey: true), to: &first)
             return KeyBounds(from: first, to: KeyBounds.end(of: first))
         }
     }

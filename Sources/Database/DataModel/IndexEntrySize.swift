@@ -1,8 +1,8 @@
 import Primitives
 
-/// What an index holds of items, weighed and compared where it lies: no entry is made for that.
+/// Sizes and compares index entries without building them.
 extension IndexDefinition {
-    /// Whether an item has all attributes of the index's key, and they can be such.
+    /// Whether an item has valid values for all of the index's key attributes.
     public func hasEntry(for item: Item) -> Bool {
         self.keys.partition.allSatisfy { Self.keyBytes($0, of: item, isSortKey: false) != nil }
             && self.keys.sort.allSatisfy { Self.keyBytes($0, of: item, isSortKey: true) != nil }
@@ -26,10 +26,10 @@ extension IndexDefinition {
         }
     }
 
-    /// Whether two versions of an item have their entries at the same place.
+    /// Whether two versions of an item have the same index key.
     public func hasSameKey(_ one: Item, _ other: Item) -> Bool {
-        self.keys.partition.allSatisfy { one.agrees(with: other, in: $0.name) }
-            && self.keys.sort.allSatisfy { one.agrees(with: other, in: $0.name) }
+        self.keys.partition.allSatisfy { one.hasSameValue(as: other, for: $0.name) }
+            && self.keys.sort.allSatisfy { one.hasSameValue(as: other, for: $0.name) }
     }
 
     /// Whether two versions with the same key also have the same image.
@@ -37,7 +37,7 @@ extension IndexDefinition {
         switch self.projection {
         case .all: one == other
         case .keysOnly: true
-        case .include(let names): names.allSatisfy { one.agrees(with: other, in: $0) }
+        case .include(let names): names.allSatisfy { one.hasSameValue(as: other, for: $0) }
         }
     }
 
@@ -54,7 +54,7 @@ extension IndexDefinition {
 
 extension Item {
     /// Whether both lack an attribute, or have the same value for it; packing is canonical.
-    fileprivate func agrees(with other: Item, in name: [UInt8]) -> Bool {
+    fileprivate func hasSameValue(as other: Item, for name: [UInt8]) -> Bool {
         switch (self.find(name), other.find(name)) {
         case (.absent, .absent): true
         case (.found(_, let own), .found(_, let others)):

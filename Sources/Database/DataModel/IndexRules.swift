@@ -1,26 +1,26 @@
-/// Why an item cannot be written: what it has for a key attribute of an index cannot be one.
-public struct IndexKeyFault: Error, Hashable, Sendable {
+/// An item's invalid value for an index key attribute.
+public struct IndexKeyError: Error, Hashable, Sendable {
     public var index: String
-    public var fault: KeyError
+    public var keyError: KeyError
     /// Bytes of the value.
     public var size = 0
-    /// A vector index's description of the invalid attribute; it takes precedence over `fault`.
+    /// A vector index's description of the invalid attribute; it takes precedence over `keyError`.
     public internal(set) var vectorError: String?
 
-    public init(index: String, fault: KeyError) {
+    public init(index: String, keyError: KeyError) {
         self.index = index
-        self.fault = fault
+        self.keyError = keyError
     }
 }
 
 extension IndexDefinition {
-    /// Refuses an item with a key attribute of the wrong type, empty, or too long; one that lacks
-    /// it altogether just has no entry.
-    public func check(_ item: Item) throws(IndexKeyFault) {
+    /// Rejects an index key attribute that is mistyped, empty or too long; a missing one is
+    /// allowed.
+    public func check(_ item: Item) throws(IndexKeyError) {
         if let vector, let error = vector.error(in: item) {
-            var fault = IndexKeyFault(index: self.name, fault: .extraAttribute(vector.attribute))
-            fault.vectorError = error
-            throw fault
+            var keyError = IndexKeyError(index: self.name, keyError: .extraAttribute(vector.attribute))
+            keyError.vectorError = error
+            throw keyError
         }
         for (isSortKey, attributes) in [(false, self.keys.partition), (true, self.keys.sort)] {
             for attribute in attributes {
@@ -28,9 +28,9 @@ extension IndexDefinition {
                 do throws(KeyError) {
                     _ = try ItemKey.keyBytes(value, attribute, isSortKey: isSortKey)
                 } catch {
-                    var fault = IndexKeyFault(index: self.name, fault: error)
-                    if case .tooLong = error { fault.size = value.storedSize }
-                    throw fault
+                    var keyError = IndexKeyError(index: self.name, keyError: error)
+                    if case .tooLong = error { keyError.size = value.storedSize }
+                    throw keyError
                 }
             }
         }
@@ -38,7 +38,7 @@ extension IndexDefinition {
 }
 
 extension Item {
-    /// Whether it is larger than DynamoDB takes items, its entries in local indexes counted.
+    /// Whether the item and its local index entries together exceed DynamoDB's item size limit.
     public func isTooLarge(with locals: [IndexDefinition], _ schema: KeySchema) -> Bool {
         // An entry holds no more than the item.
         guard !locals.isEmpty, self.bytes.count * 2 > ItemLimits.itemBytesMax / (locals.count + 1)

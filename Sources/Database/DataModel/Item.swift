@@ -22,7 +22,7 @@ public struct Item: Equatable, Sendable {
         }
     }
 
-    /// Checks that the bytes are exactly one canonical item, whoever sent them.
+    /// Validates that untrusted bytes are exactly one canonical item.
     public init(validating bytes: [UInt8]) throws(DecodingError) {
         var validator = PackedValidator(bytes)
         try validator.entries(depth: 0)
@@ -64,10 +64,10 @@ public struct Item: Equatable, Sendable {
         }
     }
 
-    /// Whether it is larger than DynamoDB takes items.
+    /// Whether the item exceeds DynamoDB's size limit.
     ///
-    /// The packed form is never less than half of what the service counts, so that most items need
-    /// no counting.
+    /// The packed form is at least half of the size that DynamoDB counts, so most items need no
+    /// counting.
     public var isTooLarge: Bool {
         self.bytes.count > ItemLimits.itemBytesMax / 2 && self.size > ItemLimits.itemBytesMax
     }
@@ -81,7 +81,7 @@ public struct Item: Equatable, Sendable {
         }
     }
 
-    /// Lists and maps inside each other in the deepest attribute.
+    /// The deepest nesting of lists and maps in any attribute.
     public var depth: Int { self.entries.reduce(0) { max($0, $1.value.depth) } }
 
     func find(_ name: [UInt8]) -> EntrySearch {

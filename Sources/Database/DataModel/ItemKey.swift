@@ -12,7 +12,7 @@ public import Primitives
 public struct ItemKey: Hashable, Comparable, Sendable {
     public let bytes: [UInt8]
 
-    /// Token and length, behind which the partition key begins: no key has fewer bytes.
+    /// The size of the token and length that precede the partition key.
     public static let bytesMin = 10
 
     /// Takes bytes that an ``ItemKey`` of this process or of a checksummed store once had.
@@ -104,7 +104,7 @@ public struct ItemKey: Hashable, Comparable, Sendable {
     /// An item that consists of the key's attributes.
     public func keyItem(_ schema: KeySchema) -> Item { Item(self.attributes(schema)) }
 
-    public static func < (lhs: Self, rhs: Self) -> Bool {
+    public static func < (_ lhs: Self, _ rhs: Self) -> Bool {
         ByteOrder.isLess(lhs.bytes, rhs.bytes)
     }
 

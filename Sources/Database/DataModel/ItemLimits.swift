@@ -6,8 +6,8 @@ public enum ItemLimits {
     /// Bytes of the items of one partition key and their entries in local indexes; only in tables
     /// that have some.
     public static let collectionBytesMax: UInt64 = 10 << 30
-    /// Lists and maps inside each other: what lies in the innermost one is on level 32, the deepest
-    /// that the service takes.
+    /// The deepest nesting of lists and maps, which puts the innermost values on DynamoDB's maximum
+    /// level of 32.
     public static let nestingMax = 31
     public static let partitionKeyBytesMax = 2048
     public static let sortKeyBytesMax = 1024

@@ -1,4 +1,4 @@
-/// What a key condition asks of the sort key.
+/// A key condition's constraint on the sort key.
 public enum SortKeyBounds: Equatable, Sendable {
     case all
     case equal(AttributeValue)
@@ -38,14 +38,14 @@ public struct KeyBounds: Equatable, Sendable {
     }
 
     /// Whether any key could follow this one, in the direction of a walk.
-    public func goesOn(after key: [UInt8], isBackward: Bool) -> Bool {
+    public func hasKeys(after key: [UInt8], isBackward: Bool) -> Bool {
         isBackward
             ? ByteOrder.isLess(self.from, key) : ByteOrder.isLess(key + [0], self.to)
     }
 
-    /// The keys of one partition key whose sort key lies within `sort`.
+    /// Creates the range of one partition key's items whose sort key is within `sort`.
     ///
-    /// A key is followed directly by itself and 0x00, because no two keys lie closer together.
+    /// A key's immediate successor is that key followed by 0x00.
     public init(
         _ schema: KeySchema,
         partition: AttributeValue,
@@ -77,7 +77,8 @@ public struct KeyBounds: Equatable, Sendable {
         }
     }
 
-    /// The first key behind all that begin with `prefix`, which holds a key's length.
+    /// Returns the first key after all that start with `prefix`, which must include the length
+    /// field.
     static func end(of prefix: [UInt8]) -> [UInt8] {
         guard let end = ByteOrder.successor(ofPrefix: prefix) else {
             preconditionFailure("a key's length is below 0xFFFF")

@@ -1,5 +1,6 @@
-/// Places among the storage keys of a table or a global index, as people write them: the values of
-/// the partition key, and perhaps of sort keys, in the form of ``ItemKey/text(_:)``.
+/// Converts between storage key positions and their text form for a table or global index.
+///
+/// The text lists the partition key and optional sort keys, as in ``ItemKey/text(_:)``.
 public struct KeyNotation: Equatable, Sendable {
     private let schema: KeySchema
     private let index: IndexDefinition?
@@ -11,15 +12,14 @@ public struct KeyNotation: Equatable, Sendable {
 
     private var keys: IndexKeys { self.index?.keys ?? IndexKeys(self.schema) }
 
-    /// What may be written, such as `artist or artist|song`.
+    /// A description of the accepted forms, such as `artist or artist|song`.
     public var form: String {
         let names = self.keys.attributes.map { String(decoding: $0.name, as: UTF8.self) }
         return (self.keys.partition.count...names.count)
             .map { names[..<$0].joined(separator: "|") }.joined(separator: " or ")
     }
 
-    /// The bytes that the first key with these values begins with, or without a sort key the token
-    /// alone; nil when they are no such values.
+    /// Parses key values into a key prefix, or only the token without a sort key; nil if invalid.
     public func bytes(of text: String) -> [UInt8]? {
         let parts = text.split(separator: "|", omittingEmptySubsequences: false)
         let count = self.keys.partition.count
@@ -45,9 +45,9 @@ public struct KeyNotation: Equatable, Sendable {
         let keys = self.keys
         var parts =
             keys.partition.count == 1
-            ? [Array(partition)] : keys.partition.map { _ in IndexDefinition.closed(&partition) }
+            ? [Array(partition)] : keys.partition.map { _ in IndexDefinition.readTerminated(&partition) }
         parts +=
-            self.index == nil ? [Array(sort)] : keys.sort.map { _ in IndexDefinition.closed(&sort) }
+            self.index == nil ? [Array(sort)] : keys.sort.map { _ in IndexDefinition.readTerminated(&sort) }
         let values = zip(parts, keys.attributes).prefix { ItemKey.isValid($0[...], $1.type) }
         return ItemKey.text(values.map { ItemKey.decoded($0[...], $1.type) })
     }

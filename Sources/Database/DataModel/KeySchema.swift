@@ -53,7 +53,7 @@ public struct KeySchema: Hashable, Sendable {
     }
 }
 
-/// What is wrong with an item or key that should fit a ``KeySchema``.
+/// The reason why an item or key does not match a ``KeySchema``.
 public enum KeyError: Error, Hashable, Sendable {
     case missing(KeyAttribute)
     case typeMismatch(KeyAttribute, actual: AttributeType)

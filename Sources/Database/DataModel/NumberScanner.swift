@@ -38,7 +38,7 @@ struct NumberScanner {
         if exponent > ItemLimits.numberExponents.upperBound { return .failure(.overflow) }
         if exponent < ItemLimits.numberExponents.lowerBound { return .failure(.underflow) }
         if scanner.lastNonzero > ItemLimits.numberDigitsMax { return .failure(.tooManyDigits) }
-        return .success(DecimalNumber(scanner.paired(exponent: exponent, isNegative: isNegative)))
+        return .success(DecimalNumber(scanner.base100Digits(exponent: exponent, isNegative: isNegative)))
     }
 
     private mutating func scanMantissa(
@@ -51,7 +51,7 @@ struct NumberScanner {
             let digit = text[offset] &- UInt8(ascii: "0")
             if digit <= 9 {
                 hasDigits = true
-                self.take(digit, isFraction: hasPoint)
+                self.addDigit(digit, isFraction: hasPoint)
             } else if text[offset] == UInt8(ascii: "."), !hasPoint {
                 hasPoint = true
             } else {
@@ -62,7 +62,7 @@ struct NumberScanner {
         return hasDigits
     }
 
-    private mutating func take(_ digit: UInt8, isFraction: Bool) {
+    private mutating func addDigit(_ digit: UInt8, isFraction: Bool) {
         if digit == 0, self.significant == 0 {
             if isFraction { self.leadingFractionZeros += 1 }
             return
@@ -102,7 +102,7 @@ struct NumberScanner {
     }
 
     /// The decimal digits as digits of base 100; a first digit at an even power of ten is alone.
-    private func paired(exponent: Int, isNegative: Bool) -> CentesimalDigits {
+    private func base100Digits(exponent: Int, isNegative: Bool) -> CentesimalDigits {
         var result = CentesimalDigits()
         result.isNegative = isNegative
         result.exponent = exponent >> 1

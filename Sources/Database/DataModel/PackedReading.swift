@@ -65,7 +65,7 @@ struct PackedValidator {
             let name = try self.block()
             guard name.count <= ItemLimits.attributeNameBytesMax else { throw self.invalid }
             try self.text(name)
-            try self.ascends(from: last, to: name)
+            try self.checkAscending(from: last, to: name)
             last = name
             try self.value(depth: depth)
         }
@@ -94,12 +94,12 @@ struct PackedValidator {
             let member = try self.block()
             if type == .stringSet { try self.text(member) }
             if type == .numberSet { try self.number(member) }
-            try self.ascends(from: last, to: member)
+            try self.checkAscending(from: last, to: member)
             last = member
         }
     }
 
-    private func ascends(from last: Range<Int>?, to next: Range<Int>) throws(DecodingError) {
+    private func checkAscending(from last: Range<Int>?, to next: Range<Int>) throws(DecodingError) {
         guard let last else { return }
         let order = self.bytes.withUnsafeBytes { buffer in
             ByteOrder.compare(
@@ -307,7 +307,7 @@ extension PackedCursor {
     }
 }
 
-/// What ``PackedCursor/find(_:among:)`` found.
+/// The result of ``PackedCursor/find(_:among:)``.
 enum EntrySearch {
     case found(entry: Range<Int>, value: Range<Int>)
     case absent(insertAt: Int)

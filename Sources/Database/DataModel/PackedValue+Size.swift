@@ -1,8 +1,8 @@
 extension PackedValue {
-    /// What the expression function `size` yields: UTF-16 units of a string, bytes of a binary,
-    /// members of a set, list or map.
+    /// The result of the `size` function: a string's UTF-16 units, a binary's bytes or a
+    /// container's members.
     ///
-    /// DynamoDB defines no size for a number, Boolean or null; here it is the bytes they count for.
+    /// DynamoDB defines no size for a number, Boolean or null; this returns their stored size.
     public var size: Int {
         switch self.type {
         case .string: self.unitCount

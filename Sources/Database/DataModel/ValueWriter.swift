@@ -85,7 +85,7 @@ public struct ValueWriter: Sendable {
 
     public mutating func binary(_ value: [UInt8]) { value.withUnsafeBytes { self.binary($0) } }
 
-    /// Appends a copy of a packed value; the caller answers for the nesting depth.
+    /// Appends a copy of a packed value; the caller must check the nesting depth.
     public mutating func value(_ value: PackedValue) {
         self.willAppendValue()
         self.bytes.append(contentsOf: value.bytes[value.range])
@@ -179,9 +179,9 @@ public struct ValueWriter: Sendable {
 
     // MARK: Trees
 
-    /// Appends a value in tree form; sets are sorted and freed of duplicates.
+    /// Appends a value in tree form, sorting and deduplicating its sets.
     ///
-    /// A set must have members, and the caller answers for the nesting depth.
+    /// Sets must not be empty, and the caller must check the nesting depth.
     public mutating func append(_ value: AttributeValue) {
         switch value {
         case .null: self.null()

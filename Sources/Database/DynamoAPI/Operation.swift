@@ -1,9 +1,8 @@
-/// A client's request, decoded and checked against everything that can be known without the table.
+/// A decoded client request that has passed all validation that does not need the table.
 ///
-/// A case is a way to be carried out: several operations of the service may come to the same one.
-/// Boxed, so that an event that carries one stays small. Table names have DynamoDB's alphabet
-/// (ASCII letters, digits, `_`, `.`, `-`), so `String` compares them safely; attribute names,
-/// expressions and placeholders are UTF-8 bytes.
+/// Each case is an execution path, which several API operations may share. The enum is indirect to
+/// keep events small. Table names are ASCII (letters, digits, `_`, `.`, `-`), so `String` compares
+/// them safely; attribute names, expressions and placeholders are UTF-8 bytes.
 public indirect enum Operation: Equatable, Sendable {
     /// PutItem, UpdateItem and DeleteItem.
     case write(ItemWrite)
@@ -15,20 +14,20 @@ public indirect enum Operation: Equatable, Sendable {
     case batchWriteItem(BatchWriteItemRequest)
     case transactGetItems(TransactGetItemsRequest)
     case transactWriteItems(TransactWriteItemsRequest)
-    /// Comes to some of those above, once its tables are known.
+    /// PartiQL, which is translated to the operations above once its tables are known.
     case statement(StatementOperation)
-    /// Decided by the leader of the region's catalog.
+    /// A control-plane operation, executed by the leader of the region's catalog.
     case table(TableOperation)
     case stream(StreamOperation)
     /// A part of a restore or of an import.
     case load(LoadItemsRequest)
-    /// What every node answers alike, whatever there is.
-    case answered(OperationResponse)
+    /// An operation whose response is fixed and independent of any state.
+    case immediate(OperationResponse)
 
-    /// Carrying it out twice changes nothing.
+    /// Whether the operation is read-only and therefore safe to repeat.
     public var isRead: Bool {
         switch self {
-        case .getItem, .query, .scan, .batchGetItem, .transactGetItems, .stream, .answered,
+        case .getItem, .query, .scan, .batchGetItem, .transactGetItems, .stream, .immediate,
             .searchVectors:
             true
         case .write, .batchWriteItem, .transactWriteItems, .load: false
@@ -37,26 +36,26 @@ public indirect enum Operation: Equatable, Sendable {
         }
     }
 
-    /// The same, with an answer that carries a ``VersionNote`` where it can.
-    public func tellingVersions() -> Operation {
+    /// Returns a copy whose response reports item versions, where the operation supports that.
+    public func reportingVersions() -> Operation {
         switch self {
         case .write(var write):
-            write.terms.tellsVersions = true
+            write.options.reportsVersions = true
             return .write(write)
         case .getItem(var request):
-            request.tellsVersions = true
+            request.reportsVersions = true
             return .getItem(request)
         case .transactGetItems(var request):
-            request.tellsVersions = true
+            request.reportsVersions = true
             return .transactGetItems(request)
         case .transactWriteItems(var request):
-            request.tellsVersions = true
+            request.reportsVersions = true
             return .transactWriteItems(request)
         case .statement(.point(var point)):
-            point.tellsVersions = true
+            point.reportsVersions = true
             return .statement(.point(point))
         case .statement, .query, .scan, .batchGetItem, .batchWriteItem, .table, .stream, .load,
-            .answered, .searchVectors:
+            .immediate, .searchVectors:
             return self
         }
     }

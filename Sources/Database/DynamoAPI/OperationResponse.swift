@@ -1,8 +1,9 @@
 import JSON
 
-/// The answer to an ``Operation``.
+/// The response to an ``Operation``.
 ///
-/// What nodes and simulated clients look into has a case; all else is written when it is known.
+/// Responses that nodes or simulated clients inspect have their own cases. All others are encoded
+/// immediately.
 public indirect enum OperationResponse: Equatable, Sendable {
     case getItem(GetItemResponse)
     /// PutItem, UpdateItem and DeleteItem.
@@ -19,18 +20,18 @@ public indirect enum OperationResponse: Equatable, Sendable {
     /// `{"TableDescription": …}`: CreateTable, UpdateTable and DeleteTable.
     case tableChanged(TableDescription)
     case stream(StreamResponse)
-    /// The body as it is.
-    case written([UInt8])
+    /// An already encoded response body.
+    case preencoded([UInt8])
 
     /// A body with the members that `write` adds.
-    static func written(_ write: (inout JSONWriter) -> Void) -> OperationResponse {
+    static func preencoded(_ write: (inout JSONWriter) -> Void) -> OperationResponse {
         var writer = JSONWriter(reserving: 512)
         writer.beginObject()
         write(&writer)
         writer.endObject()
-        return .written(writer.bytes)
+        return .preencoded(writer.bytes)
     }
 
-    /// Of operations that have no answer in the service's model: not even an empty object.
-    public static let done = OperationResponse.written([])
+    /// The empty body of operations that have no output in DynamoDB's model.
+    public static let done = OperationResponse.preencoded([])
 }

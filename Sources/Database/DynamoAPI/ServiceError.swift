@@ -2,16 +2,16 @@ public import DataModel
 
 /// An error as clients see it: DynamoDB's name for it and a message.
 public struct ServiceError: Error, Equatable, Sendable {
-    /// The errors that this version answers with, by DynamoDB's names.
+    /// The errors that this version returns, named as in DynamoDB.
     public enum Kind: UInt8, Equatable, Sendable, CaseIterable {
         case validation
         case resourceNotFound
-        /// What operations on backups say of an unknown table.
+        /// The error of backup operations for an unknown table.
         case backupTableNotFound
         case globalTableNotFound
         case resourceInUse
         case conditionalCheckFailed
-        /// An INSERT met an item.
+        /// A PartiQL INSERT found an existing item.
         case duplicateItem
         case serialization
         case unknownOperation
@@ -34,7 +34,7 @@ public struct ServiceError: Error, Equatable, Sendable {
         case serviceUnavailable
         case expiredIterator
         case trimmedDataAccess
-        /// Lambda's own.
+        /// This error and the next two are Lambda's.
         case triggerNotFound
         case invalidTrigger
         case triggerExists
@@ -44,7 +44,7 @@ public struct ServiceError: Error, Equatable, Sendable {
         var kind: Kind
         var message: String
         var item: Item?
-        var note: VersionNote?
+        var version: ItemVersionInfo?
         var reasons: [CancellationReason] = []
         var throttles: [Throttle] = []
     }
@@ -70,9 +70,9 @@ public struct ServiceError: Error, Equatable, Sendable {
         set { self.fields.value.item = newValue }
     }
     /// The version that a condition saw, when the request asked for it.
-    public var note: VersionNote? {
-        get { self.fields.value.note }
-        set { self.fields.value.note = newValue }
+    public var version: ItemVersionInfo? {
+        get { self.fields.value.version }
+        set { self.fields.value.version = newValue }
     }
     /// One reason for each action of a canceled transaction.
     public var reasons: [CancellationReason] {
@@ -100,28 +100,28 @@ extension ServiceError.Kind {
         case .incompleteSignature: "com.amazon.coral.service#IncompleteSignatureException"
         case .serviceUnavailable: "com.amazon.coral.service#ServiceUnavailableException"
         case .throttling: "com.amazon.coral.availability#ThrottlingException"
-        case .resourceNotFound: Self.modelled("ResourceNotFoundException")
-        case .backupTableNotFound: Self.modelled("TableNotFoundException")
-        case .globalTableNotFound: Self.modelled("GlobalTableNotFoundException")
-        case .resourceInUse: Self.modelled("ResourceInUseException")
-        case .conditionalCheckFailed: Self.modelled("ConditionalCheckFailedException")
-        case .duplicateItem: Self.modelled("DuplicateItemException")
-        case .internalServer: Self.modelled("InternalServerError")
+        case .resourceNotFound: Self.dynamoDBTypeName("ResourceNotFoundException")
+        case .backupTableNotFound: Self.dynamoDBTypeName("TableNotFoundException")
+        case .globalTableNotFound: Self.dynamoDBTypeName("GlobalTableNotFoundException")
+        case .resourceInUse: Self.dynamoDBTypeName("ResourceInUseException")
+        case .conditionalCheckFailed: Self.dynamoDBTypeName("ConditionalCheckFailedException")
+        case .duplicateItem: Self.dynamoDBTypeName("DuplicateItemException")
+        case .internalServer: Self.dynamoDBTypeName("InternalServerError")
         case .provisionedThroughputExceeded:
-            Self.modelled("ProvisionedThroughputExceededException")
-        case .limitExceeded: Self.modelled("LimitExceededException")
-        case .requestLimitExceeded: Self.modelled("RequestLimitExceeded")
+            Self.dynamoDBTypeName("ProvisionedThroughputExceededException")
+        case .limitExceeded: Self.dynamoDBTypeName("LimitExceededException")
+        case .requestLimitExceeded: Self.dynamoDBTypeName("RequestLimitExceeded")
         case .itemCollectionSizeLimitExceeded:
-            Self.modelled("ItemCollectionSizeLimitExceededException")
-        case .transactionConflict: Self.modelled("TransactionConflictException")
-        case .transactionCancelled: Self.modelled("TransactionCanceledException")
-        case .transactionInProgress: Self.modelled("TransactionInProgressException")
+            Self.dynamoDBTypeName("ItemCollectionSizeLimitExceededException")
+        case .transactionConflict: Self.dynamoDBTypeName("TransactionConflictException")
+        case .transactionCancelled: Self.dynamoDBTypeName("TransactionCanceledException")
+        case .transactionInProgress: Self.dynamoDBTypeName("TransactionInProgressException")
         case .idempotentParameterMismatch:
-            Self.modelled("IdempotentParameterMismatchException")
-        case .policyNotFound: Self.modelled("PolicyNotFoundException")
-        case .replicatedWriteConflict: Self.modelled("ReplicatedWriteConflictException")
-        case .expiredIterator: Self.modelled("ExpiredIteratorException")
-        case .trimmedDataAccess: Self.modelled("TrimmedDataAccessException")
+            Self.dynamoDBTypeName("IdempotentParameterMismatchException")
+        case .policyNotFound: Self.dynamoDBTypeName("PolicyNotFoundException")
+        case .replicatedWriteConflict: Self.dynamoDBTypeName("ReplicatedWriteConflictException")
+        case .expiredIterator: Self.dynamoDBTypeName("ExpiredIteratorException")
+        case .trimmedDataAccess: Self.dynamoDBTypeName("TrimmedDataAccessException")
         case .triggerNotFound: "com.amazonaws.lambda#ResourceNotFoundException"
         case .invalidTrigger: "com.amazonaws.lambda#InvalidParameterValueException"
         case .triggerExists: "com.amazonaws.lambda#ResourceConflictException"
@@ -147,7 +147,7 @@ extension ServiceError.Kind {
         }
     }
 
-    /// Whether the body says `Message`: the errors of the service's front end do.
+    /// Whether the body uses `Message` instead of `message`, as DynamoDB's front-end errors do.
     var spellsMessageWithCapital: Bool {
         switch self {
         case .serialization, .unknownOperation, .accessDenied, .unrecognizedClient,
@@ -165,7 +165,7 @@ extension ServiceError.Kind {
         }
     }
 
-    private static func modelled(_ name: String) -> String {
+    private static func dynamoDBTypeName(_ name: String) -> String {
         "com.amazonaws.dynamodb.v20120810#" + name
     }
 }
@@ -175,31 +175,32 @@ extension ServiceError {
         ServiceError(.validation, message)
     }
 
-    /// Of an item that is put.
+    /// The error for putting an item that exceeds the size limit.
     public static let itemTooLarge = validation("Item size has exceeded the maximum allowed size")
 
-    /// A refusal of PutItem, UpdateItem or DeleteItem that rests on the request alone.
-    public static func counted(_ message: String) -> ServiceError {
+    /// Returns a validation error with the prefix that single-item writes use for request-level
+    /// errors.
+    public static func singleViolation(_ message: String) -> ServiceError {
         .validation("1 validation error detected: " + message)
     }
 
-    /// What every operation on items of an unknown table answers.
+    /// The error of item operations on an unknown table.
     public static let requestedResourceNotFound = ServiceError(
         .resourceNotFound,
         "Requested resource not found"
     )
 
-    /// What Query and Scan of an unknown index answer.
+    /// Returns the error of a Query or Scan on an unknown index.
     public static func noIndex(_ name: String) -> ServiceError {
         .validation("The table does not have the specified index: \(name)")
     }
 
-    /// What operations on an unknown table itself answer.
+    /// Returns the error of control-plane operations on an unknown table.
     public static func tableNotFound(_ table: String) -> ServiceError {
         ServiceError(.resourceNotFound, "Requested resource not found: Table: \(table) not found")
     }
 
-    /// What operations on the backups of an unknown table answer.
+    /// Returns the error of backup operations on an unknown table.
     public static func backupTableNotFound(_ table: String) -> ServiceError {
         ServiceError(.backupTableNotFound, "Table not found: \(table)")
     }
@@ -208,7 +209,7 @@ extension ServiceError {
         ServiceError(.resourceInUse, "Table already exists: \(table)")
     }
 
-    /// The table is being made, changed or deleted.
+    /// Returns the error for a table that is being created, updated or deleted.
     public static func tableInUse(_ table: String, _ status: TableStatus) -> ServiceError {
         let what =
             switch status {
@@ -237,7 +238,7 @@ extension ServiceError {
         ServiceError(.conditionalCheckFailed, "The conditional request failed", item: item)
     }
 
-    /// What an INSERT of an item that is there answers.
+    /// The error for an INSERT of an existing item.
     public static let duplicateItem = ServiceError(
         .duplicateItem,
         "Duplicate primary key exists in table"
@@ -245,7 +246,7 @@ extension ServiceError {
 
     public static let internalServer = ServiceError(.internalServer, "Internal server error")
 
-    /// Provisioned throughput for a table that is billed by request.
+    /// The error for specifying provisioned throughput on an on-demand table.
     public static let throughputOnDemand = ServiceError.invalid(
         "Neither ReadCapacityUnits nor "
             + "WriteCapacityUnits can be specified when BillingMode is PAY_PER_REQUEST"

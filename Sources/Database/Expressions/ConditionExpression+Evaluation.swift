@@ -1,22 +1,22 @@
 public import DataModel
 
 extension ConditionExpression {
-    /// Whether the condition holds for an item; for nil, no attribute exists.
+    /// Evaluates the condition on an item's packed bytes; a nil item has no attributes.
     ///
-    /// Reads packed bytes and unpacks nothing. A comparison with a missing attribute, or between
-    /// different types, does not hold, except `<>`, which is the opposite of `=` always (so the
-    /// service's filters keep items without the attribute).
-    public func evaluate(on item: Item?) -> Bool { self.holds(self.root, item) }
+    /// A comparison with a missing attribute or between different types is false. The exception is
+    /// `<>`, which always negates `=`, so that filters keep items without the attribute, as in
+    /// DynamoDB.
+    public func evaluate(on item: Item?) -> Bool { self.evaluateNode(self.root, item) }
 
     /// Recursion is as deep as the parser let the text nest, and one level for each `AND` or `OR`
     /// of a chain: at most a few hundred.
-    private func holds(_ index: Int, _ item: Item?) -> Bool {
+    private func evaluateNode(_ index: Int, _ item: Item?) -> Bool {
         switch self.nodes[index] {
         case .and(let left, let right):
-            return self.holds(Int(left), item) && self.holds(Int(right), item)
+            return self.evaluateNode(Int(left), item) && self.evaluateNode(Int(right), item)
         case .or(let left, let right):
-            return self.holds(Int(left), item) || self.holds(Int(right), item)
-        case .not(let inner): return !self.holds(Int(inner), item)
+            return self.evaluateNode(Int(left), item) || self.evaluateNode(Int(right), item)
+        case .not(let inner): return !self.evaluateNode(Int(inner), item)
         case .compare(let comparator, let left, let right):
             return Self.compare(comparator, self.value(left, item), self.value(right, item))
         case .between(let operand, let low, let high):
@@ -34,7 +34,7 @@ extension ConditionExpression {
             return false
         case .isAmong(let path, let start, let count):
             guard let value = self.paths.value(at: path, in: item) else { return false }
-            return Self.finds(value, in: self.values[Int(start)..<Int(start) + Int(count)])
+            return Self.binarySearch(for: value, in: self.values[Int(start)..<Int(start) + Int(count)])
         case .attributeExists(let path): return self.paths.value(at: path, in: item) != nil
         case .attributeNotExists(let path): return self.paths.value(at: path, in: item) == nil
         case .attributeType(let operand, let type): return self.value(operand, item)?.type == type
@@ -51,7 +51,7 @@ extension ConditionExpression {
         }
     }
 
-    private static func finds(_ value: PackedValue, in ascending: ArraySlice<PackedValue>) -> Bool {
+    private static func binarySearch(for value: PackedValue, in ascending: ArraySlice<PackedValue>) -> Bool {
         var (low, high) = (ascending.startIndex, ascending.endIndex)
         while low < high {
             let middle = low + (high - low) / 2
@@ -71,7 +71,7 @@ extension ConditionExpression {
         case .value(let index): self.values[Int(index)]
         case .sizeOfPath(let path): Self.size(of: self.paths.value(at: path, in: item))
         case .sizeOfValue(let index): Self.size(of: self.values[Int(index)])
-        case .truth(let node): PackedValue(.bool(self.holds(Int(node), item)))
+        case .truth(let node): PackedValue(.bool(self.evaluateNode(Int(node), item)))
         case .invalid: preconditionFailure("a condition with a mistake was evaluated")
         }
     }

@@ -33,9 +33,9 @@ public final class ConditionExpression: Sendable {
         self.root = root
     }
 
-    /// Parses a `ConditionExpression`, or a `FilterExpression` when `kind` says so.
+    /// Parses a condition of the given `kind`.
     ///
-    /// - Throws: the message with which DynamoDB refuses the text.
+    /// - Throws: DynamoDB's error for an invalid expression.
     public convenience init(
         parsing text: [UInt8],
         kind: ExpressionKind = .condition,
@@ -71,11 +71,11 @@ enum ConditionNode: Sendable {
     case attributeType(Operand, AttributeType)
     case beginsWith(Operand, Operand)
     case contains(Operand, Operand)
-    /// Stands for a part with a mistake; an expression that holds one is never returned.
+    /// A placeholder for an invalid node; the parser never returns an expression that contains one.
     case invalid
 }
 
-/// What comparisons and functions work on.
+/// An argument of a comparison or function.
 enum Operand: Equatable, Sendable {
     case path(PathReference)
     /// An index of the expression attribute values.
@@ -84,7 +84,7 @@ enum Operand: Equatable, Sendable {
     case sizeOfValue(UInt32)
     /// Whether a node holds, as a Boolean; only statements have it.
     case truth(UInt16)
-    /// Stands for an operand with a mistake.
+    /// A placeholder for an invalid operand.
     case invalid
 }
 

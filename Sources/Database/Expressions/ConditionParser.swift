@@ -3,14 +3,14 @@ import Primitives
 
 /// Parses conditions by recursive descent.
 ///
-/// A parenthesis may hold a condition or an operand, and only what follows tells: so both are
-/// parsed by the same functions, and what came out (``Parsed``) is checked where it is used.
+/// Parentheses may hold a condition or an operand, depending on what follows. The same functions
+/// therefore parse both, and the ``Parsed`` result is checked where it is used.
 struct ConditionParser: ~Copyable {
     var core: Parser
     private(set) var nodes: [ConditionNode] = []
     private(set) var lists: [Operand] = []
 
-    /// What a stretch of text turned out to be.
+    /// A parsed condition or operand.
     private enum Parsed {
         /// A node's index.
         case condition(UInt16)
@@ -32,7 +32,7 @@ struct ConditionParser: ~Copyable {
 
     /// Parses the whole text and returns the index of the root node.
     mutating func parse() throws(ExpressionError) -> Int {
-        let root = try self.condition(self.disjunction())
+        let root = try self.asCondition(self.disjunction())
         try self.core.finish()
         return Int(root)
     }
@@ -47,10 +47,10 @@ struct ConditionParser: ~Copyable {
     private mutating func disjunction() throws(ExpressionError) -> Parsed {
         var left = try self.conjunction()
         while self.core.token.kind == .or {
-            let first = try self.condition(left, of: "OR")
+            let first = try self.asCondition(left, of: "OR")
             self.core.countOperator()
             self.core.advance()
-            let second = try self.condition(self.conjunction(), of: "OR")
+            let second = try self.asCondition(self.conjunction(), of: "OR")
             left = .condition(self.add(.or(first, second)))
         }
         return left
@@ -59,10 +59,10 @@ struct ConditionParser: ~Copyable {
     private mutating func conjunction() throws(ExpressionError) -> Parsed {
         var left = try self.negation()
         while self.core.token.kind == .and {
-            let first = try self.condition(left, of: "AND")
+            let first = try self.asCondition(left, of: "AND")
             self.core.countOperator()
             self.core.advance()
-            let second = try self.condition(self.negation(), of: "AND")
+            let second = try self.asCondition(self.negation(), of: "AND")
             left = .condition(self.add(.and(first, second)))
         }
         return left
@@ -72,9 +72,9 @@ struct ConditionParser: ~Copyable {
         guard self.core.token.kind == .not else { return try self.comparison() }
         self.core.countOperator()
         self.core.advance()
-        try self.core.enter()
-        let inner = try self.condition(self.negation(), of: "NOT")
-        self.core.leave()
+        try self.core.increaseDepth()
+        let inner = try self.asCondition(self.negation(), of: "NOT")
+        self.core.decreaseDepth()
         return .condition(self.add(.not(inner)))
     }
 
@@ -83,7 +83,7 @@ struct ConditionParser: ~Copyable {
         let left = try self.primary()
         let token = self.core.token
         if let comparator = Comparator(token.kind) {
-            let first = try self.operand(left)
+            let first = try self.asOperand(left)
             self.core.countOperator()
             self.core.advance()
             let second = try self.operand()
@@ -91,8 +91,8 @@ struct ConditionParser: ~Copyable {
             return .condition(self.add(.compare(comparator, first, second)))
         }
         switch token.kind {
-        case .between: return try self.between(self.operand(left))
-        case .in: return try self.membership(self.operand(left))
+        case .between: return try self.between(self.asOperand(left))
+        case .in: return try self.parseIn(self.asOperand(left))
         default: return left
         }
     }
@@ -107,7 +107,7 @@ struct ConditionParser: ~Copyable {
         return .condition(self.add(.between(value, low, high)))
     }
 
-    private mutating func membership(_ value: Operand) throws(ExpressionError) -> Parsed {
+    private mutating func parseIn(_ value: Operand) throws(ExpressionError) -> Parsed {
         self.core.countOperator()
         self.core.advance()
         try self.core.expect(.leftParenthesis)
@@ -120,7 +120,7 @@ struct ConditionParser: ~Copyable {
         try self.core.expect(.rightParenthesis)
         let count = self.lists.count - start
         if count > ExpressionLimits.inOperandsMax {
-            self.core.note(
+            self.core.recordError(
                 .semantic,
                 "The IN operator is provided with too many operands; number of operands: \(count)"
             )
@@ -132,40 +132,40 @@ struct ConditionParser: ~Copyable {
 
     /// A parenthesis with anything in it, a call, a value or a path.
     private mutating func primary() throws(ExpressionError) -> Parsed {
-        guard self.core.token.kind == .leftParenthesis else { return try self.simple() }
+        guard self.core.token.kind == .leftParenthesis else { return try self.parseAtom() }
         let open = self.core.token.start
-        try self.core.enter()
+        try self.core.increaseDepth()
         self.core.advance()
         let inner = try self.disjunction()
-        try self.core.close(open)
-        if case .operand(.path(let path)) = inner { return .operand(try self.continued(path)) }
+        try self.core.closeParenthesis(openedAt: open)
+        if case .operand(.path(let path)) = inner { return .operand(try self.parsePathSuffix(path)) }
         return inner
     }
 
     /// An operand where nothing else may stand.
     private mutating func operand() throws(ExpressionError) -> Operand {
         guard self.core.token.kind == .leftParenthesis else {
-            return try self.operand(self.simple())
+            return try self.asOperand(self.parseAtom())
         }
         let open = self.core.token.start
-        try self.core.enter()
+        try self.core.increaseDepth()
         self.core.advance()
         // In a statement whole conditions may be compared.
         let inner =
-            try self.core.isOfStatement ? self.operand(self.disjunction()) : self.operand()
-        try self.core.close(open)
-        if case .path(let path) = inner { return try self.continued(path) }
+            try self.core.isPartiQL ? self.asOperand(self.disjunction()) : self.operand()
+        try self.core.closeParenthesis(openedAt: open)
+        if case .path(let path) = inner { return try self.parsePathSuffix(path) }
         return inner
     }
 
     /// A path that was in parentheses, with what follows them: `(a).b`.
-    private mutating func continued(_ path: PathReference) throws(ExpressionError) -> Operand {
+    private mutating func parsePathSuffix(_ path: PathReference) throws(ExpressionError) -> Operand {
         var path = path
         try self.core.continuePath(&path)
         return .path(path)
     }
 
-    private mutating func simple() throws(ExpressionError) -> Parsed {
+    private mutating func parseAtom() throws(ExpressionError) -> Parsed {
         let token = self.core.token
         switch token.kind {
         case .value:
@@ -182,8 +182,8 @@ struct ConditionParser: ~Copyable {
         }
     }
 
-    /// Takes what was parsed for a condition, perhaps an operator's.
-    private mutating func condition(
+    /// Requires a parse result to be a condition, optionally as an argument of the named operator.
+    private mutating func asCondition(
         _ parsed: Parsed,
         of operatorName: String? = nil
     ) throws(ExpressionError) -> UInt16 {
@@ -191,31 +191,31 @@ struct ConditionParser: ~Copyable {
         case .condition(let node), .call(let node, _): return node
         case .operand: throw self.core.syntaxError()
         case .size(_, let name):
-            if let operatorName, self.core.isOfStatement {
-                self.noteType(operatorName, .number)
+            if let operatorName, self.core.isPartiQL {
+                self.recordTypeError(operatorName, .number)
             } else {
-                self.noteMisplaced(name)
+                self.recordMisplacedFunction(name)
             }
             return self.add(.invalid)
         }
     }
 
-    /// Takes what was parsed for an operand.
-    private mutating func operand(_ parsed: Parsed) throws(ExpressionError) -> Operand {
+    /// Requires a parse result to be an operand.
+    private mutating func asOperand(_ parsed: Parsed) throws(ExpressionError) -> Operand {
         switch parsed {
         case .operand(let operand), .size(let operand, _): return operand
-        case .condition(let node) where self.core.isOfStatement: return .truth(node)
+        case .condition(let node) where self.core.isPartiQL: return .truth(node)
         case .condition: throw self.core.syntaxError()
         case .call(let node, let name):
-            if self.core.isOfStatement { return .truth(node) }
-            self.noteMisplaced(name)
+            if self.core.isPartiQL { return .truth(node) }
+            self.recordMisplacedFunction(name)
             return .invalid
         }
     }
 
-    private mutating func noteMisplaced(_ name: Token) {
+    private mutating func recordMisplacedFunction(_ name: Token) {
         let name = text(self.core.bytes(of: name))
-        self.core.note(
+        self.core.recordError(
             .misplacedFunction,
             "The function is not allowed to be used this way in an expression; function: \(name)"
         )
@@ -226,28 +226,28 @@ struct ConditionParser: ~Copyable {
     /// A call whose name is consumed; the current token is the parenthesis.
     private mutating func call(_ name: Token) throws(ExpressionError) -> Parsed {
         self.core.countOperator()
-        try self.core.enter()
+        try self.core.increaseDepth()
         self.core.advance()
         var first = Operand.invalid
         var second = Operand.invalid
         var count = 0
         // Only a statement's text may hold a call of nothing.
-        while !self.core.isOfStatement || self.core.token.kind != .rightParenthesis {
+        while !self.core.isPartiQL || self.core.token.kind != .rightParenthesis {
             let argument = try self.operand()
             if count == 0 { first = argument } else if count == 1 { second = argument }
             count += 1
             guard self.core.accept(.comma) else { break }
         }
         try self.core.expect(.rightParenthesis)
-        self.core.leave()
+        self.core.decreaseDepth()
 
         guard let function = ConditionFunction(self.core.bytes(of: name)) else {
             let message = self.unknownFunction(name)
-            self.core.note(.unknownFunction, message)
+            self.core.recordError(.unknownFunction, message)
             return .call(self.add(.invalid), name: name)
         }
         guard count == function.operandCount else {
-            self.core.noteOperandCount(function.name, count)
+            self.core.recordOperandCountError(function.name, count)
             return function == .size
                 ? .size(.invalid, name: name) : .call(self.add(.invalid), name: name)
         }
@@ -273,11 +273,11 @@ struct ConditionParser: ~Copyable {
         case .value(let index):
             let type = self.core.type(ofValue: index)
             if type == .number || type == .bool || type == .null {
-                self.noteType("size", type)
+                self.recordTypeError("size", type)
             }
             return .sizeOfValue(index)
-        case .sizeOfPath, .sizeOfValue: self.noteType("size", .number)
-        case .truth: self.noteType("size", .bool)
+        case .sizeOfPath, .sizeOfValue: self.recordTypeError("size", .number)
+        case .truth: self.recordTypeError("size", .bool)
         case .invalid: break
         }
         return .invalid
@@ -291,7 +291,7 @@ struct ConditionParser: ~Copyable {
         switch function {
         case .attributeExists, .attributeNotExists:
             guard case .path(let path) = first else {
-                if first != .invalid { self.core.noteLackOfPath(function.name) }
+                if first != .invalid { self.core.recordPathRequired(function.name) }
                 return .invalid
             }
             return function == .attributeExists ? .attributeExists(path) : .attributeNotExists(path)
@@ -300,7 +300,7 @@ struct ConditionParser: ~Copyable {
             self.checkDistinct(function.name, first, second)
             for operand in [first, second] {
                 if let type = self.type(of: operand), type != .string, type != .binary {
-                    self.noteType(function.name, type)
+                    self.recordTypeError(function.name, type)
                 }
             }
             return .beginsWith(first, second)
@@ -316,21 +316,21 @@ struct ConditionParser: ~Copyable {
         guard case .value(let index) = second else {
             if second != .invalid {
                 let type = self.type(of: second)?.code ?? "{NS,SS,L,BS,N,M,B,BOOL,NULL,S}"
-                self.core.noteType("attribute_type", type)
+                self.core.recordTypeError("attribute_type", type)
             }
             return .invalid
         }
         guard let code = self.core.substitutions.values[Int(index)].string else {
-            self.noteType("attribute_type", self.core.type(ofValue: index))
+            self.recordTypeError("attribute_type", self.core.type(ofValue: index))
             return .invalid
         }
         guard let type = AttributeType(code: code) else {
             let types =
-                self.core.isOfStatement
+                self.core.isPartiQL
                 ? "N,BS,L,B,NULL,M,S,SS,NS,BOOL"
                 : self.core.kind == .condition
                     ? "S,SS,N,NS,B,BS,BOOL,NULL,L,M" : "B,NULL,SS,BOOL,L,BS,N,NS,S,M"
-            self.core.note(
+            self.core.recordError(
                 .semantic,
                 "Invalid attribute type name found; type: \(text(code)), valid types: {\(types)}"
             )
@@ -343,7 +343,7 @@ struct ConditionParser: ~Copyable {
 // MARK: - Checks of operands
 
 extension ConditionParser {
-    /// The type of an operand as far as the text tells: that of a value, or of a size.
+    /// Returns an operand's type if it is known without an item.
     private func type(of operand: Operand) -> AttributeType? {
         switch operand {
         case .value(let index): self.core.type(ofValue: index)
@@ -353,17 +353,17 @@ extension ConditionParser {
         }
     }
 
-    private mutating func noteType(_ name: String, _ type: AttributeType?) {
-        if let type { self.core.noteType(name, type.code) }
+    private mutating func recordTypeError(_ name: String, _ type: AttributeType?) {
+        if let type { self.core.recordTypeError(name, type.code) }
     }
 
-    /// Notes a path that is compared with itself.
+    /// Records an error if a path is compared with itself.
     private mutating func checkDistinct(_ name: String, _ one: Operand, _ two: Operand) {
         guard case .path(let first) = one, case .path(let second) = two,
             self.core.paths.areEqual(first, second)
         else { return }
         let description = self.core.paths.description(of: first)
-        self.core.note(
+        self.core.recordError(
             .semantic,
             "The first operand must be distinct from the remaining operands for this operator or "
                 + "function; operator: \(name), first operand: \(description)"
@@ -381,13 +381,13 @@ extension ConditionParser {
         self.checkOrdered(comparator.rawValue, second)
     }
 
-    /// Notes a value that has no order: all but numbers, strings and binaries.
+    /// Records an error for an operand that is not a number, string or binary.
     private mutating func checkOrdered(_ name: String, _ operand: Operand) {
         guard let type = self.type(of: operand) else { return }
-        if type != .number && type != .string && type != .binary { self.noteType(name, type) }
+        if type != .number && type != .string && type != .binary { self.recordTypeError(name, type) }
     }
 
-    /// Notes bounds of `BETWEEN` that no value can lie between.
+    /// Records an error for `BETWEEN` bounds that no value can satisfy.
     private mutating func checkBetween(_ value: Operand, _ low: Operand, _ high: Operand) {
         self.checkDistinct("BETWEEN", value, low)
         self.checkDistinct("BETWEEN", value, high)
@@ -395,23 +395,23 @@ extension ConditionParser {
         guard case .value(let lower) = low, case .value(let upper) = high else { return }
         let from = self.core.substitutions.values[Int(lower)]
         let to = self.core.substitutions.values[Int(upper)]
-        let fault: String
+        let requirement: String
         if from.type != to.type {
-            fault = "same data type for lower and upper bounds"
+            requirement = "same data type for lower and upper bounds"
         } else if from.order(against: to) == .greater {
-            fault = "upper bound to be greater than or equal to lower bound"
+            requirement = "upper bound to be greater than or equal to lower bound"
         } else {
             return
         }
-        self.core.note(
+        self.core.recordError(
             .semantic,
-            "The BETWEEN operator requires \(fault); lower bound operand: "
+            "The BETWEEN operator requires \(requirement); lower bound operand: "
                 + "AttributeValue: {\(Self.description(of: from))}, upper bound operand: "
                 + "AttributeValue: {\(Self.description(of: to))}"
         )
     }
 
-    /// A scalar as the service prints it: `N:1`.
+    /// Formats a scalar as DynamoDB does in errors: `N:1`.
     private static func description(of value: PackedValue) -> String {
         let content =
             switch value.unpacked() {

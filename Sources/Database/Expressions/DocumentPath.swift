@@ -105,9 +105,9 @@ struct PathTable: Sendable {
 
 /// How two paths of one projection or update exclude each other.
 enum PathClash: Sendable {
-    /// One is the other, or leads into it.
+    /// The paths are equal, or one is a prefix of the other.
     case overlap
-    /// One takes for a list what the other takes for a map.
+    /// One path treats a value as a list and the other as a map.
     case conflict
 
     var verb: String { "\(self)" }

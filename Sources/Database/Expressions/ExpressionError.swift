@@ -1,8 +1,8 @@
-/// Why an expression was refused, in the words of DynamoDB's `ValidationException`.
+/// An invalid expression, with the message of DynamoDB's `ValidationException`.
 ///
-/// The message is complete, with its `Invalid XExpression: ` where the service writes one. The
-/// texts were compared with public records of the service's answers (SDK issue trackers and the
-/// test suites of other emulators that ran against it).
+/// The message includes the prefix `Invalid XExpression: ` where DynamoDB has one. Messages were
+/// compared with public records of its responses: SDK issue trackers and other emulators' test
+/// suites.
 public struct ExpressionError: Error, Equatable, Sendable {
     public var message: String
 
@@ -41,7 +41,7 @@ public enum ExpressionLimits {
     static let substitutionBytesMax = 255
     /// Elements of one document path; items cannot nest deeper.
     static let pathElementsMax = 32
-    /// The first list index that is refused.
+    /// The lowest list index that is rejected.
     static let listIndexEnd: UInt64 = 4_294_967_295
     /// Parentheses, calls and negations open at once.
     ///

@@ -1,9 +1,11 @@
 public import DataModel
 
-/// What expressions may do with key attributes: read them, but not look inside them, and neither
-/// filter a query by them nor update them (``UpdateExpression/check(schema:)``).
+/// Restricts the use of key attributes in expressions.
+///
+/// Expressions may read them, but may not use paths into them, filter a query by them or update
+/// them (``UpdateExpression/check(schema:)``).
 extension PathTable {
-    /// Refuses paths into a key attribute of the table, which is a scalar.
+    /// Rejects paths into a key attribute, which is always a scalar.
     func check(_ paths: [PathReference], _ schema: KeySchema) throws(ExpressionError) {
         for path in paths where path.count > 1 {
             let name = self.attribute(of: path)
@@ -17,13 +19,13 @@ extension PathTable {
 }
 
 extension ConditionExpression {
-    /// Refuses paths into key attributes.
+    /// Rejects paths into key attributes.
     public func check(schema: KeySchema) throws(ExpressionError) {
         try self.paths.check(self.usedPaths, schema)
     }
 
-    /// Refuses key attributes in the filter of a query, whose key condition is the place for them;
-    /// `parameter` is how the service calls what the filter was given in.
+    /// Rejects key attributes in a query's filter; `parameter` names the filter in the error
+    /// message.
     public func checkQueryFilter(
         keys: [KeyAttribute],
         parameter: String
@@ -78,7 +80,7 @@ extension ConditionExpression {
 }
 
 extension ProjectionExpression {
-    /// Refuses paths into key attributes.
+    /// Rejects paths into key attributes.
     public func check(schema: KeySchema) throws(ExpressionError) {
         try self.paths.check(self.order, schema)
     }

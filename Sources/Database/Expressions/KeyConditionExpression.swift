@@ -18,11 +18,12 @@ public struct KeyConditionExpression: Sendable {
     /// Takes `KeyConditions`, one entry for each attribute.
     public init(_ legacy: [LegacyCondition]) { self.source = .legacy(legacy) }
 
-    /// Parses the text by the grammar of all conditions; what a key condition may not contain is
-    /// refused by ``resolved(schema:)``, because the service first looks at the request's other
-    /// expressions and at unused substitutions.
+    /// Parses the text with the general condition grammar.
     ///
-    /// - Throws: the message with which DynamoDB refuses the text.
+    /// The rules for key conditions are checked later by ``resolved(schema:)``, because DynamoDB
+    /// first checks the other expressions and unused substitutions.
+    ///
+    /// - Throws: DynamoDB's error for an invalid expression.
     public init(
         parsing text: [UInt8],
         _ substitutions: inout Substitutions
@@ -32,9 +33,9 @@ public struct KeyConditionExpression: Sendable {
         )
     }
 
-    /// What the text asks of a key.
+    /// Returns the partition key and sort key bounds that the condition selects.
     ///
-    /// - Throws: DynamoDB's message for a text that is no key condition, or not for this key.
+    /// - Throws: DynamoDB's error if it is not a valid key condition for this schema.
     public func resolved(schema: KeySchema) throws(ExpressionError) -> KeySelection {
         let parts = try self.parts()
         guard parts.count <= 2 else {
@@ -71,7 +72,7 @@ public struct KeySelection: Equatable, Sendable {
 }
 
 /// One condition on one attribute.
-private struct KeyPart {
+private struct KeyAttributeCondition {
     let name: [UInt8]
     let bounds: SortKeyBounds
 }
@@ -85,7 +86,7 @@ extension KeyConditionExpression {
         ExpressionError("Query condition missed key schema element: \(text(attribute.name))")
     }
 
-    /// Refuses values that do not fit a key attribute.
+    /// Rejects values that are invalid for a key attribute.
     private static func check(
         _ values: [AttributeValue],
         _ attribute: KeyAttribute
@@ -111,15 +112,15 @@ extension KeyConditionExpression {
         }
     }
 
-    private func parts() throws(ExpressionError) -> [KeyPart] {
+    private func parts() throws(ExpressionError) -> [KeyAttributeCondition] {
         switch self.source {
         case .text(let condition):
-            var parts: [KeyPart] = []
+            var parts: [KeyAttributeCondition] = []
             try KeyConditionTree(condition: condition).collect(condition.root, into: &parts)
             return parts
         case .legacy(let conditions):
             return try conditions.map { (condition) throws(ExpressionError) in
-                KeyPart(name: condition.attribute, bounds: try Self.bounds(condition))
+                KeyAttributeCondition(name: condition.attribute, bounds: try Self.bounds(condition))
             }
         }
     }
@@ -162,13 +163,13 @@ private struct KeyConditionTree {
         )
     }
 
-    private static func invalid(_ fault: String) -> ExpressionError {
-        ExpressionError("Invalid condition in KeyConditionExpression: \(fault)")
+    private static func invalid(_ reason: String) -> ExpressionError {
+        ExpressionError("Invalid condition in KeyConditionExpression: \(reason)")
     }
 
     /// Takes the tree apart at its `AND`s.
-    func collect(_ index: Int, into parts: inout [KeyPart]) throws(ExpressionError) {
-        let part: KeyPart
+    func collect(_ index: Int, into parts: inout [KeyAttributeCondition]) throws(ExpressionError) {
+        let part: KeyAttributeCondition
         switch self.condition.nodes[index] {
         case .and(let left, let right):
             try self.collect(Int(left), into: &parts)
@@ -180,10 +181,10 @@ private struct KeyConditionTree {
             part = try self.comparison(comparator, left, right)
         case .between(let operand, let low, let high):
             let (name, values) = try self.split("BETWEEN", operand, [low, high])
-            part = KeyPart(name: name, bounds: .between(values[0], values[1]))
+            part = KeyAttributeCondition(name: name, bounds: .between(values[0], values[1]))
         case .beginsWith(let operand, let prefix):
             let (name, values) = try self.split("begins_with", operand, [prefix])
-            part = KeyPart(name: name, bounds: .beginsWith(values[0]))
+            part = KeyAttributeCondition(name: name, bounds: .beginsWith(values[0]))
         case .invalid: preconditionFailure("a condition with a mistake was evaluated")
         }
         if parts.contains(where: { $0.name == part.name }) {
@@ -200,7 +201,7 @@ private struct KeyConditionTree {
         _ comparator: Comparator,
         _ left: Operand,
         _ right: Operand
-    ) throws(ExpressionError) -> KeyPart {
+    ) throws(ExpressionError) -> KeyAttributeCondition {
         let isMirrored = if case .path = left { false } else { true }
         let found = try self.nameAndValues([left, right])
         guard let value = found.values.first else { throw Self.noKey }
@@ -212,7 +213,7 @@ private struct KeyConditionTree {
             case .greater: .greater(value)
             case .greaterOrEqual: .greaterOrEqual(value)
             }
-        return KeyPart(name: found.name, bounds: bounds)
+        return KeyAttributeCondition(name: found.name, bounds: bounds)
     }
 
     /// The key attribute and the values of an operator whose first operand must be the former.
@@ -263,10 +264,12 @@ private struct KeyConditionTree {
 }
 
 extension KeyConditionExpression {
-    /// What the text asks of an index's key: each attribute of the partition key equal to a value,
-    /// and of the sort keys, from the first on, all but the last one as well.
+    /// Returns the index range that the condition selects.
     ///
-    /// - Throws: DynamoDB's message for a text that is no key condition, or not for this key.
+    /// All partition key attributes need an equality. Sort key conditions must cover a prefix of
+    /// the attributes, with equalities on all but the last.
+    ///
+    /// - Throws: DynamoDB's error if it is not a valid key condition for these keys.
     public func resolved(keys: IndexKeys) throws(ExpressionError) -> IndexRange {
         if keys.partition.count == 1, keys.sort.count <= 1 {
             let range = try self.resolved(
@@ -284,18 +287,18 @@ extension KeyConditionExpression {
             )
         }
         for attribute in keys.partition {
-            guard let place = parts.firstIndex(where: { $0.name == attribute.name }) else {
+            guard let index = parts.firstIndex(where: { $0.name == attribute.name }) else {
                 throw Self.missing(attribute)
             }
-            let part = parts.remove(at: place)
+            let part = parts.remove(at: index)
             guard case .equal(let value) = part.bounds else { throw Self.unsupported }
             try Self.check([value], attribute)
             range.partition.append(value)
         }
         try Self.checkOrder(parts, keys.sort)
         for (position, attribute) in keys.sort.enumerated() {
-            guard let place = parts.firstIndex(where: { $0.name == attribute.name }) else { break }
-            let part = parts.remove(at: place)
+            guard let index = parts.firstIndex(where: { $0.name == attribute.name }) else { break }
+            let part = parts.remove(at: index)
             try Self.check(part.bounds.values, attribute)
             guard case .equal(let value) = part.bounds, position < keys.sort.count - 1 else {
                 range.last = part.bounds
@@ -307,9 +310,9 @@ extension KeyConditionExpression {
         return range
     }
 
-    /// Refuses a condition on a sort key when one before it is not fixed.
+    /// Rejects a condition on a sort key attribute unless all earlier ones have an equality.
     private static func checkOrder(
-        _ parts: [KeyPart],
+        _ parts: [KeyAttributeCondition],
         _ keys: [KeyAttribute]
     ) throws(ExpressionError) {
         let names = parts.map(\.name)

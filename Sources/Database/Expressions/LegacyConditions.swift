@@ -1,8 +1,8 @@
 public import DataModel
 
-/// `ComparisonOperator`: how the parameters that expressions replaced compare an attribute.
+/// The `ComparisonOperator` of the legacy condition parameters.
 public enum LegacyOperator: String, CaseIterable, Sendable {
-    // In the order in which the service lists them when it refuses another.
+    // In the order of DynamoDB's error message for an unknown operator.
     case isIn = "IN"
     case null = "NULL"
     case between = "BETWEEN"
@@ -31,9 +31,8 @@ public enum LegacyOperator: String, CaseIterable, Sendable {
         }
     }
 
-    /// Whether it takes values of a type; source: ScyllaDB's tests of these parameters, which are
-    /// run against the service.
-    func takes(_ type: AttributeType) -> Bool {
+    /// Whether the operator accepts values of a type, per ScyllaDB's tests against DynamoDB.
+    func accepts(_ type: AttributeType) -> Bool {
         switch self {
         case .equal, .notEqual, .null, .notNull: true
         case .beginsWith: type == .string || type == .binary
@@ -57,7 +56,7 @@ public struct LegacyCondition: Equatable, Sendable {
         self.values = values
     }
 
-    /// Refuses values that the operator does not take, in the service's words.
+    /// Rejects values that the operator does not accept, with DynamoDB's message.
     public func check() throws(ExpressionError) {
         let invalid = "One or more parameter values were invalid: "
         guard self.comparison.valueCounts.contains(self.values.count) else {
@@ -71,7 +70,7 @@ public struct LegacyCondition: Equatable, Sendable {
                 "\(invalid)AttributeValues inside AttributeValueList must be of same type"
             )
         }
-        for value in self.values where !self.comparison.takes(value.type) {
+        for value in self.values where !self.comparison.accepts(value.type) {
             throw ExpressionError(
                 "\(invalid)ComparisonOperator \(self.comparison.name) is not valid for "
                     + "\(value.type.code) AttributeValue type"
@@ -95,10 +94,11 @@ public struct LegacyConditions: Equatable, Sendable {
     /// `OR`: one of them suffices.
     public var isDisjunction: Bool
 
-    /// The service tells of no bounds, but each condition costs time for each item that is read.
+    /// A limit that DynamoDB does not document, needed because each condition is evaluated per
+    /// item.
     public static let conditionsMax = 1_000
-    /// Values are many only behind `IN`, which takes more than the 100 of an expression, and are
-    /// found there by halving.
+    /// The limit on all values; legacy `IN` allows more than an expression's 100 and uses binary
+    /// search.
     public static let valuesMax = 10_000
 
     public var isWithinBounds: Bool {
@@ -113,14 +113,13 @@ public struct LegacyConditions: Equatable, Sendable {
 }
 
 extension ConditionExpression {
-    /// The tree that legacy conditions mean, so that one engine evaluates both; nil for none.
+    /// Converts legacy conditions to an expression tree, or returns nil if there are none.
     ///
-    /// The service differs between the two in one point: `NOT_CONTAINS` does not hold for an
-    /// attribute that is missing.
+    /// Unlike `NOT contains(…)`, DynamoDB's `NOT_CONTAINS` is false for a missing attribute.
     public convenience init?(_ legacy: LegacyConditions) {
         guard !legacy.conditions.isEmpty else { return nil }
         precondition(legacy.isWithinBounds, "checked by the decoder")
-        var builder = LegacyTree()
+        var builder = LegacyConditionBuilder()
         let leaves = legacy.conditions.map { builder.leaf($0) }
         let root = builder.joined(leaves[...], isDisjunction: legacy.isDisjunction)
         self.init(
@@ -134,7 +133,7 @@ extension ConditionExpression {
 }
 
 /// Builds a condition's tree without a text.
-private struct LegacyTree {
+private struct LegacyConditionBuilder {
     var nodes: [ConditionNode] = []
     var paths = PathTable()
     var values: [PackedValue] = []

@@ -9,7 +9,7 @@ public struct LegacyUpdate: Equatable, Sendable {
 
     public var attribute: [UInt8]
     public var action: Action
-    /// Only a `delete` goes without.
+    /// The operand, which only a `delete` may omit.
     public var value: AttributeValue?
 
     public init(attribute: [UInt8], action: Action, value: AttributeValue?) {
@@ -18,7 +18,7 @@ public struct LegacyUpdate: Equatable, Sendable {
         self.value = value
     }
 
-    /// Refuses what the action does not go with, in the service's words.
+    /// Rejects a value that is invalid for the action, with DynamoDB's message.
     public func check() throws(ExpressionError) {
         let invalid = "One or more parameter values were invalid: "
         guard let value = self.value else {
@@ -49,10 +49,10 @@ public struct LegacyUpdate: Equatable, Sendable {
 }
 
 extension UpdateExpression {
-    /// Bounds what legacy entries become, as ``LegacyConditions/valuesMax`` does.
+    /// The maximum number of `AttributeUpdates` entries.
     public static let legacyMax = 10_000
 
-    /// The update that legacy entries, one for each attribute, mean; nil for none.
+    /// Converts `AttributeUpdates` to an update expression, or returns nil if there are none.
     public init?(_ legacy: [LegacyUpdate]) {
         guard !legacy.isEmpty else { return nil }
         precondition(legacy.count <= Self.legacyMax, "checked by the decoder")
@@ -89,14 +89,14 @@ extension UpdateExpression {
             operands: operands,
             paths: paths,
             values: values,
-            countsActions: false
+            limitsRequestSize: false
         )
         self.isLegacy = true
     }
 }
 
 extension ProjectionExpression {
-    /// Bounds what `AttributesToGet` becomes.
+    /// The maximum number of `AttributesToGet` entries.
     public static let attributesMax = 10_000
 
     /// The projection that `AttributesToGet` means: whole attributes, each once.

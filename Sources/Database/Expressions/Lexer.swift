@@ -1,4 +1,4 @@
-/// What a token is; keywords are told apart only where a grammar has them.
+/// The kind of a token; keywords are recognized only in the grammar that has them.
 enum TokenKind: UInt8 {
     case end, identifier, name, value, number, unknown
     case leftParenthesis, rightParenthesis, leftBracket, rightBracket, comma, dot
@@ -67,7 +67,7 @@ struct Lexer {
         guard self.grammar != .projection, end - start <= 7 else { return .identifier }
         var word: UInt64 = 0
         for index in start..<end {
-            word = word << 8 | UInt64(ReservedWords.capital(self.text[index]))
+            word = word << 8 | UInt64(ReservedWords.uppercased(self.text[index]))
         }
         switch (self.grammar, word) {
         case (.condition, 0x41_4E44): return .and
@@ -110,7 +110,7 @@ struct Lexer {
     }
 }
 
-/// What kind of token a byte begins.
+/// The class of a token's first byte.
 private enum ByteClass { case letter, digit, sign, punctuation, other }
 
 private func byteClass(_ byte: UInt8) -> ByteClass {

@@ -1,11 +1,10 @@
 import DataModel
 
-/// What the parsers of all kinds of expression share: tokens, errors, operator count, paths.
+/// The state that all expression parsers share: tokens, errors, operator count and paths.
 ///
-/// One pass over the text, no backtracking. A syntax error ends it at once; any other mistake is
-/// noted and parsing goes on, because the service reports mistakes in an order of importance
-/// (``Mistake``), not in the order of the text. Not copyable, because a copy made by accident would
-/// cost more than parsing.
+/// Parsing takes one pass without backtracking. A syntax error ends it at once. Other errors are
+/// recorded and parsing continues, because DynamoDB reports them by ``ExpressionErrorRank`` instead
+/// of position. The type is noncopyable because an accidental copy would cost more than parsing.
 struct Parser: ~Copyable {
     let kind: ExpressionKind
     var substitutions: Substitutions
@@ -18,12 +17,11 @@ struct Parser: ~Copyable {
     private var depth = 0
     /// The parentheses that were closed last: offsets of both.
     private var lastGroup = (open: -1, close: -1)
-    private var mistake: (rank: Mistake, message: String)?
+    private var deferredError: (rank: ExpressionErrorRank, message: String)?
 
-    /// Reads the first token; refuses empty and overlong texts.
+    /// Reads the first token, and rejects an empty or oversized text.
     ///
-    /// The substitutions are taken, so that marking what is used copies nothing; whoever made the
-    /// parser puts them back at the end.
+    /// The substitutions are moved in to avoid a copy; the caller must move them back afterwards.
     init(
         _ text: [UInt8],
         _ kind: ExpressionKind,
@@ -34,7 +32,7 @@ struct Parser: ~Copyable {
         guard !text.isEmpty else {
             throw ExpressionError("Invalid \(kind.label): The expression can not be empty;")
         }
-        guard text.count <= ExpressionLimits.textBytesMax || substitutions.isOfStatement else {
+        guard text.count <= ExpressionLimits.textBytesMax || substitutions.isPartiQL else {
             throw ExpressionError(
                 "Invalid \(kind.label): Expression size has exceeded the maximum allowed size;"
             )
@@ -67,16 +65,16 @@ struct Parser: ~Copyable {
 
     // MARK: Errors
 
-    /// Whether the text was made of a statement's clause.
-    var isOfStatement: Bool { self.substitutions.isOfStatement }
+    /// Whether the text was generated from a PartiQL clause.
+    var isPartiQL: Bool { self.substitutions.isPartiQL }
 
     func error(_ message: String) -> ExpressionError {
         ExpressionError(
-            self.isOfStatement ? message : "Invalid \(self.kind.label): \(message)"
+            self.isPartiQL ? message : "Invalid \(self.kind.label): \(message)"
         )
     }
 
-    /// The refusal of the current token: it is named, with its neighbours as they are written.
+    /// Returns a syntax error that quotes the current token and its neighbours.
     func syntaxError() -> ExpressionError {
         let isFirst = self.previous.kind == .end
         let name: String
@@ -97,42 +95,41 @@ struct Parser: ~Copyable {
         )
     }
 
-    /// Notes a mistake that is not one of syntax.
+    /// Records a non-syntax error, keeping the first one of the highest rank.
     ///
-    /// The most important one is reported, and of equally important ones the first. In a statement
-    /// all but too many operators are alike.
-    mutating func note(_ rank: Mistake, _ message: String) {
-        let rank = self.isOfStatement && rank != .operators ? .semantic : rank
-        if let mistake = self.mistake, mistake.rank.rawValue <= rank.rawValue { return }
-        self.mistake = (rank, message)
+    /// In PartiQL, all errors rank equally except for too many operators.
+    mutating func recordError(_ rank: ExpressionErrorRank, _ message: String) {
+        let rank = self.isPartiQL && rank != .operators ? .semantic : rank
+        if let deferredError = self.deferredError, deferredError.rank.rawValue <= rank.rawValue { return }
+        self.deferredError = (rank, message)
     }
 
-    /// Refuses what is left of the text, then the mistakes that were noted.
+    /// Throws for trailing tokens, and then for any recorded error.
     func finish() throws(ExpressionError) {
         guard self.token.kind == .end else { throw self.syntaxError() }
-        if let mistake = self.mistake { throw self.error(mistake.message) }
+        if let deferredError = self.deferredError { throw self.error(deferredError.message) }
     }
 
-    /// Notes a value of a type that an operator or function does not take.
-    mutating func noteType(_ name: String, _ type: String) {
-        self.note(
+    /// Records an operand type that an operator or function does not accept.
+    mutating func recordTypeError(_ name: String, _ type: String) {
+        self.recordError(
             .semantic,
             "Incorrect operand type for operator or function; operator or function: \(name), "
                 + "operand type: \(type)"
         )
     }
 
-    mutating func noteOperandCount(_ name: String, _ count: Int) {
-        self.note(
+    mutating func recordOperandCountError(_ name: String, _ count: Int) {
+        self.recordError(
             .semantic,
             "Incorrect number of operands for operator or function; operator or function: "
                 + "\(name), number of operands: \(count)"
         )
     }
 
-    /// Notes another operand than a path, where only that may stand.
-    mutating func noteLackOfPath(_ name: String) {
-        self.note(
+    /// Records an operand that must be a path but is not.
+    mutating func recordPathRequired(_ name: String) {
+        self.recordError(
             .semantic,
             "Operator or function requires a document path; operator or function: \(name)"
         )
@@ -140,13 +137,13 @@ struct Parser: ~Copyable {
 
     // MARK: Limits
 
-    /// Counts an operator or function; the service stops counting at the first one too many.
+    /// Counts an operator or function; DynamoDB stops counting at the first one over the limit.
     mutating func countOperator() {
         self.operatorCount += 1
         if self.operatorCount > ExpressionLimits.operatorsMax,
             !self.substitutions.areOperatorsCounted
         {
-            self.note(
+            self.recordError(
                 .operators,
                 "The expression contains too many operators; operator count: "
                     + "\(ExpressionLimits.operatorsMax + 1)"
@@ -155,29 +152,29 @@ struct Parser: ~Copyable {
     }
 
     /// Goes one level deeper; the stack is bounded whatever the text.
-    mutating func enter() throws(ExpressionError) {
+    mutating func increaseDepth() throws(ExpressionError) {
         self.depth += 1
         guard self.depth <= ExpressionLimits.depthMax else {
-            if let mistake, mistake.rank == .operators { throw self.error(mistake.message) }
-            throw self.error(Mistake.redundantParentheses)
+            if let deferredError, deferredError.rank == .operators { throw self.error(deferredError.message) }
+            throw self.error(ExpressionErrorRank.redundantParentheses)
         }
     }
 
-    mutating func leave() { self.depth -= 1 }
+    mutating func decreaseDepth() { self.depth -= 1 }
 
     /// Consumes the parenthesis that closes the one at offset `open`; notes a pair around nothing
     /// but another pair, as in `((a = b))`.
-    mutating func close(_ open: Int) throws(ExpressionError) {
+    mutating func closeParenthesis(openedAt open: Int) throws(ExpressionError) {
         guard self.token.kind == .rightParenthesis else { throw self.syntaxError() }
         let closing = self.token.start
-        if !self.isOfStatement, self.lastGroup.close >= 0,
+        if !self.isPartiQL, self.lastGroup.close >= 0,
             self.lastGroup.close == self.previous.start,
             self.previous.kind == .rightParenthesis, self.isFirstInside(open, self.lastGroup.open)
         {
-            self.note(.parentheses, Mistake.redundantParentheses)
+            self.recordError(.parentheses, ExpressionErrorRank.redundantParentheses)
         }
         self.lastGroup = (open, closing)
-        self.leave()
+        self.decreaseDepth()
         self.advance()
     }
 
@@ -225,7 +222,7 @@ struct Parser: ~Copyable {
         }
         if path.count > ExpressionLimits.pathElementsMax {
             let count = path.count
-            self.note(
+            self.recordError(
                 .semantic,
                 "The document path has too many nesting levels; nesting levels: \(count)"
             )
@@ -237,7 +234,7 @@ struct Parser: ~Copyable {
         if token.kind == .name {
             let range = token.start..<token.end
             if let name = self.substitutions.name(for: range, in: self.lexer.text) { return name }
-            self.note(
+            self.recordError(
                 self.kind.isConditional ? .semantic : .undefinedName,
                 "An expression attribute name used in the document path is not defined; "
                     + "attribute name: \(text(self.bytes(of: token)))"
@@ -247,7 +244,7 @@ struct Parser: ~Copyable {
                 ReservedWords.contains(UnsafeBufferPointer(rebasing: $0[token.start..<token.end]))
             }
             if isReserved {
-                self.note(
+                self.recordError(
                     .reservedWord,
                     "Attribute name is a reserved keyword; reserved keyword: "
                         + text(self.bytes(of: token))
@@ -263,7 +260,7 @@ struct Parser: ~Copyable {
             index = min(index * 10 + UInt64(digit - 0x30), ExpressionLimits.listIndexEnd)
         }
         if index >= ExpressionLimits.listIndexEnd {
-            self.note(
+            self.recordError(
                 .reservedWord,
                 "List index is not within the allowable range; index: "
                     + "[\(text(self.bytes(of: token)))]"
@@ -278,7 +275,7 @@ struct Parser: ~Copyable {
         if let index = self.substitutions.valueIndex(for: range, in: self.lexer.text) {
             return UInt32(index)
         }
-        self.note(
+        self.recordError(
             self.kind.isConditional ? .semantic : .undefinedValue,
             "An expression attribute value used in expression is not defined; attribute value: "
                 + text(self.bytes(of: token))
@@ -292,9 +289,8 @@ struct Parser: ~Copyable {
     }
 }
 
-/// The ranks of mistakes, most important first: which one the service reports when a text holds
-/// several.
-enum Mistake: UInt8 {
+/// The priority, highest first, by which DynamoDB picks one of an expression's errors.
+enum ExpressionErrorRank: UInt8 {
     case parentheses, operators
     /// A function that does not exist, or not in this kind of expression.
     case unknownFunction

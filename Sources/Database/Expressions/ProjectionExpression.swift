@@ -5,7 +5,7 @@ public struct ProjectionExpression: Sendable {
     /// Disjoint paths, sorted, so that those with a common beginning are neighbours.
     let order: [PathReference]
     let paths: PathTable
-    /// The parts are shown by the names at their paths' ends, as in the answers to statements.
+    /// Whether values are returned under their paths' last names, as in PartiQL responses.
     private let showsLeaves: Bool
 
     init(_ unsorted: [PathReference], _ paths: PathTable, showsLeaves: Bool = false) {
@@ -16,7 +16,7 @@ public struct ProjectionExpression: Sendable {
 
     /// Parses comma-separated document paths.
     ///
-    /// - Throws: the message with which DynamoDB refuses the text.
+    /// - Throws: DynamoDB's error for an invalid expression.
     public init(
         parsing text: [UInt8],
         _ substitutions: inout Substitutions
@@ -25,21 +25,21 @@ public struct ProjectionExpression: Sendable {
         defer { swap(&parser.substitutions, &substitutions) }
         var paths: [PathReference] = []
         repeat { paths.append(try parser.path()) } while parser.accept(.comma)
-        parser.noteClash(among: paths)
+        parser.recordPathClash(among: paths)
         try parser.finish()
-        self.init(paths, parser.paths, showsLeaves: parser.isOfStatement)
+        self.init(paths, parser.paths, showsLeaves: parser.isPartiQL)
     }
 }
 
 extension Parser {
-    /// Notes the first two paths that exclude each other.
-    mutating func noteClash(among paths: [PathReference]) {
+    /// Records an error for the first two paths that overlap or conflict.
+    mutating func recordPathClash(among paths: [PathReference]) {
         guard let clash = self.paths.firstClash(among: paths) else { return }
-        // Of a statement the later one is told first.
-        let (first, second) = self.isOfStatement ? (clash.two, clash.one) : (clash.one, clash.two)
+        // For PartiQL, DynamoDB names the later path first.
+        let (first, second) = self.isPartiQL ? (clash.two, clash.one) : (clash.one, clash.two)
         let one = self.paths.description(of: first)
         let two = self.paths.description(of: second)
-        self.note(
+        self.recordError(
             clash.kind == .overlap ? .overlap : .conflict,
             "Two document paths \(clash.kind.verb) with each other; must remove or rewrite one of "
                 + "these paths; path one: \(one), path two: \(two)"
@@ -48,7 +48,7 @@ extension Parser {
 }
 
 extension PackedEntry {
-    /// Where a name lies beside the entry's own.
+    /// Compares a name with this entry's name.
     func order(of name: [UInt8]) -> ScalarOrder {
         name.withUnsafeBytes { name in
             self.value.bytes.withUnsafeBytes { bytes in
@@ -142,9 +142,10 @@ extension ProjectionExpression {
         }
     }
 
-    /// What paths that agree in their first `depth` elements select of the value these lead to.
+    /// Returns the part of `value` selected by paths that share their first `depth` elements, if
+    /// any.
     ///
-    /// Nil when they select nothing. Recursion is as deep as a path is long.
+    /// Recursion depth is bounded by the path length.
     private func part(of value: PackedValue, _ range: Range<Int>, depth: Int) -> Part? {
         if Int(self.order[range.lowerBound].count) == depth { return .whole(value) }
         var elements: [AttributeValue] = []

@@ -1,11 +1,10 @@
 import DataModel
 
-/// What an expression adds to the size of its request: its clauses, the names that its paths lead
-/// through and the values that it uses, whatever the item holds.
+/// Computes the bytes that an expression's clauses, path names and values add to a request's size.
 ///
-/// The figures were measured against the service to the byte: those of updates by nubo-db/dynoxide,
-/// those of conditions by kalaspuff/dynamoxy (docs/parity), both in October 2026. The checks of
-/// aws/aws-emulator-evaluation-suite agree with them.
+/// The constants were measured to the byte against DynamoDB in October 2026: for updates by
+/// nubo-db/dynoxide, and for conditions by kalaspuff/dynamoxy (docs/parity). The checks of
+/// aws/aws-emulator-evaluation-suite agree.
 private struct OperandSizes {
     private let paths: PathTable
     /// Each value is measured once, however often the text names it.
@@ -21,7 +20,7 @@ private struct OperandSizes {
         self.paths[path].reduce(-4) { $0 + 4 + $1.requestSize }
     }
 
-    /// A path whose value is looked at.
+    /// Returns the size of a path that is read.
     func source(_ path: PathReference) -> Int {
         self.paths[path].reduce(1) { $0 + 14 + $1.requestSize }
     }
@@ -57,9 +56,9 @@ extension UpdateExpression {
         "Item size to update has exceeded the maximum allowed size"
     )
 
-    /// Refuses an update that counts for more than an item may, before any item is looked at.
+    /// Rejects an update whose own size exceeds the item size limit, whatever the item holds.
     public func checkRequestSize() throws(ExpressionError) {
-        guard self.countsActions else { return }
+        guard self.limitsRequestSize else { return }
         guard self.requestSize <= ItemLimits.itemBytesMax else { throw Self.tooLarge }
     }
 
@@ -104,7 +103,7 @@ extension ConditionExpression {
         return self.nodes.reduce(0) { $0 + self.size(of: $1, sizes) }
     }
 
-    /// A node without those below it.
+    /// Returns a node's size, excluding its children.
     private func size(of node: ConditionNode, _ sizes: OperandSizes) -> Int {
         switch node {
         case .and: 15

@@ -1,7 +1,7 @@
-/// The 573 words that DynamoDB refuses as bare attribute names, in any case.
+/// The 573 words that DynamoDB rejects as bare attribute names, in any letter case.
 ///
-/// Source: Developer Guide, "Reserved words in DynamoDB" (its misspelt entries included). A word
-/// has at most 16 letters, so each is kept as one big-endian integer; a lookup is ten comparisons.
+/// Source: Developer Guide, "Reserved words in DynamoDB", including its misspellings. A word has at
+/// most 16 letters, so each is stored as one big-endian integer and a lookup takes ten comparisons.
 public enum ReservedWords {
     /// The list, sorted, one space apart.
     static let text: StaticString = """
@@ -87,7 +87,7 @@ public enum ReservedWords {
         var high: UInt64 = 0
         var low: UInt64 = 0
         for index in 0..<word.count {
-            let letter = UInt64(capital(word[index]))
+            let letter = UInt64(uppercased(word[index]))
             guard letter != 0 else { return nil }
             if index < 8 {
                 high |= letter << UInt64(56 - 8 * index)
@@ -99,7 +99,7 @@ public enum ReservedWords {
     }
 
     /// The ASCII capital of a small letter; other bytes unchanged.
-    static func capital(_ byte: UInt8) -> UInt8 {
+    static func uppercased(_ byte: UInt8) -> UInt8 {
         byte >= 0x61 && byte <= 0x7A ? byte & 0xDF : byte
     }
 }

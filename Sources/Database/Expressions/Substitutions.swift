@@ -1,20 +1,20 @@
 public import DataModel
 
-/// `ExpressionAttributeNames` and `ExpressionAttributeValues` of one request, and which of them its
-/// expressions used so far.
+/// A request's `ExpressionAttributeNames` and `ExpressionAttributeValues`, and which have been
+/// used.
 ///
-/// One value serves all expressions of a request: each parser marks what it uses, and
-/// ``requireAllUsed()`` refuses what is left over, as DynamoDB does. Values are kept packed,
-/// because conditions compare packed bytes.
+/// All expressions of a request share one instance. ``requireAllUsed()`` then rejects unused
+/// entries, as DynamoDB does. Values are kept packed, because conditions compare packed bytes.
 public struct Substitutions: Sendable {
     /// The names' `#placeholders`, and the attribute names they stand for.
     private(set) var names: [[UInt8]] = []
-    private var nameKeys = KeyTable()
-    /// What the `:placeholders` stand for; expressions share this array.
+    private var nameKeys = PlaceholderTable()
+    /// The values of the `:placeholders`, shared with the parsed expressions.
     private(set) var values: [PackedValue] = []
-    private var valueKeys = KeyTable()
-    /// The expressions were made of a statement: they may say more, and are refused in other words.
-    private(set) var isOfStatement = false
+    private var valueKeys = PlaceholderTable()
+    /// Whether the expressions come from PartiQL, which has a wider grammar and other error
+    /// messages.
+    private(set) var isPartiQL = false
     /// Operators were counted before, in the statement's own text.
     public var areOperatorsCounted = false
 
@@ -28,9 +28,9 @@ public struct Substitutions: Sendable {
     public init(
         names: [(key: [UInt8], name: [UInt8])]?,
         values: [(key: [UInt8], value: AttributeValue)]?,
-        isOfStatement: Bool = false
+        isPartiQL: Bool = false
     ) throws(ExpressionError) {
-        self.isOfStatement = isOfStatement
+        self.isPartiQL = isPartiQL
         if let names {
             let keys = names.map(\.key)
             try Self.check(keys, "ExpressionAttributeNames", sign: UInt8(ascii: "#"))
@@ -40,13 +40,13 @@ public struct Substitutions: Sendable {
                         + text(name.key)
                 )
             }
-            self.nameKeys = KeyTable(keys)
+            self.nameKeys = PlaceholderTable(keys)
             self.names = names.map(\.name)
         }
         if let values {
             let keys = values.map(\.key)
             try Self.check(keys, "ExpressionAttributeValues", sign: UInt8(ascii: ":"))
-            self.valueKeys = KeyTable(keys)
+            self.valueKeys = PlaceholderTable(keys)
             self.values = Self.packed(values)
         }
     }
@@ -67,7 +67,7 @@ public struct Substitutions: Sendable {
         return packed
     }
 
-    /// Refuses placeholders that no expression parsed so far has used.
+    /// Rejects placeholders that no parsed expression has used.
     public func requireAllUsed() throws(ExpressionError) {
         if let keys = self.nameKeys.unused() {
             throw ExpressionError(
@@ -114,7 +114,7 @@ public struct Substitutions: Sendable {
 }
 
 /// Placeholders, found by their bytes, and which were used.
-private struct KeyTable: Sendable {
+private struct PlaceholderTable: Sendable {
     private let keys: [[UInt8]]
     /// The keys' indexes in ascending order of the keys; empty when there are few of them, which a
     /// plain search finds faster.
@@ -180,7 +180,7 @@ private struct KeyTable: Sendable {
         return nil
     }
 
-    /// The keys nobody used, as error texts list them; nil when there are none.
+    /// Returns the unused keys as listed in an error message, or nil if there are none.
     func unused() -> String? {
         guard self.usedCount < self.keys.count else { return nil }
         return self.keys.indices.filter { !self.isUsed($0) }.map { text(self.keys[$0]) }
@@ -192,7 +192,7 @@ private struct KeyTable: Sendable {
 func text(_ bytes: some Collection<UInt8>) -> String { String(decoding: bytes, as: UTF8.self) }
 
 extension Substitutions {
-    /// The condition that a text or, without one, the older parameter means.
+    /// Returns the condition from the expression text or, without one, from the legacy parameter.
     public mutating func condition(
         _ text: [UInt8]?,
         _ legacy: LegacyConditions?,

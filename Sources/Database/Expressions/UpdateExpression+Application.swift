@@ -12,7 +12,7 @@ extension UpdateExpression {
         var changes: [AttributeChange] = []
         var inner: [InnerChange] = []
         changes.reserveCapacity(self.actions.count)
-        // All that is put stays in the item: it need not be made when it is too much before.
+        // Every assigned value ends up in the item, so fail early if they alone are too large.
         var room = Self.valueBytesMax
         for action in self.actions {
             let path = action.path
@@ -35,7 +35,7 @@ extension UpdateExpression {
         if !inner.isEmpty { try self.merge(inner, of: base, into: &changes) }
         let updated = base.applying(changes)
         try self.checkRequestSize()
-        // What is counted is never four times the packed form.
+        // The counted size is below four times the packed size, so small items need no counting.
         guard
             updated.bytes.count <= ItemLimits.itemBytesMax / 4
                 || updated.size <= ItemLimits.itemBytesMax
@@ -43,13 +43,13 @@ extension UpdateExpression {
         return updated
     }
 
-    /// Values with a longer packed form are too large for an item in any case: no packed form is
-    /// four times what is counted.
+    /// A packed size that always exceeds the item limit, because packing expands data less than
+    /// fourfold.
     private static let valueBytesMax = 4 * ItemLimits.itemBytesMax
 
     // MARK: One action
 
-    /// What an action does to the value at its path; nil value: it goes away.
+    /// An action's new value for its path, or nil to remove it.
     private struct Edit {
         let value: PackedValue?
     }
@@ -96,7 +96,7 @@ extension UpdateExpression {
         do throws(NumberError) {
             return PackedValue(.number(try arithmetic(left, right)))
         } catch {
-            // Of a sum with too many digits the service says that it is too large.
+            // DynamoDB reports a sum with too many digits as an overflow.
             throw ExpressionError((error == .tooManyDigits ? .overflow : error).message)
         }
     }
@@ -145,7 +145,7 @@ extension UpdateExpression {
 
     // MARK: Paths into attributes
 
-    /// Refuses a path whose last step is taken from something that is no map (or list).
+    /// Rejects a path whose parent is not the map or list that its last element requires.
     private func checkParent(of path: PathReference, in item: Item) throws(ExpressionError) {
         var parent = path
         parent.count -= 1

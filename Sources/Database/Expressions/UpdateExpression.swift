@@ -25,21 +25,21 @@ public struct UpdateExpression: Sendable {
     }
 
     private let tree: Tree
-    /// Made of `AttributeUpdates`, whose refusals the service words differently.
+    /// Whether the update came from `AttributeUpdates`, for which DynamoDB has other error
+    /// messages.
     var isLegacy = false
-    /// The request is limited as well as the item, see ``checkRequestSize()``; not so those of
-    /// statements and with `AttributeUpdates`.
-    public var countsActions: Bool
+    /// Whether ``checkRequestSize()`` applies; it does not for PartiQL or `AttributeUpdates`.
+    public var limitsRequestSize: Bool
 
     init(
         actions: [UpdateAction],
         operands: [UpdateOperand],
         paths: PathTable,
         values: [PackedValue],
-        countsActions: Bool
+        limitsRequestSize: Bool
     ) {
         self.tree = Tree(actions, operands, paths, values)
-        self.countsActions = countsActions
+        self.limitsRequestSize = limitsRequestSize
     }
 
     var actions: [UpdateAction] { self.tree.actions }
@@ -53,7 +53,7 @@ public struct UpdateExpression: Sendable {
 extension UpdateExpression {
     /// Parses the sections `SET`, `REMOVE`, `ADD` and `DELETE`, each at most once, in any order.
     ///
-    /// - Throws: the message with which DynamoDB refuses the text.
+    /// - Throws: DynamoDB's error for an invalid expression.
     public init(
         parsing text: [UInt8],
         _ substitutions: inout Substitutions
@@ -84,7 +84,7 @@ extension UpdateExpression {
         ProjectionExpression(self.actions.map(\.path), self.paths)
     }
 
-    /// Whether the update can only take something away: it then makes no item where none is.
+    /// Whether the update only removes data, and so does not create a missing item.
     public var onlyRemoves: Bool {
         !self.actions.isEmpty
             && self.actions.allSatisfy { action in
@@ -95,7 +95,7 @@ extension UpdateExpression {
             }
     }
 
-    /// The attributes that become values of the request as they are; nil when there are none.
+    /// The top-level attributes that are set directly to request values, or nil if there are none.
     public var assignedValues: Item? {
         var map = AttributeMap()
         for case .set(let path, let operand) in self.actions where path.count == 1 {
@@ -105,7 +105,7 @@ extension UpdateExpression {
         return map.isEmpty ? nil : Item(map)
     }
 
-    /// Refuses an update of a key attribute, which no update may touch.
+    /// Rejects an update of a key attribute.
     public func check(schema: KeySchema) throws(ExpressionError) {
         for action in self.actions {
             let name = self.paths.attribute(of: action.path)
@@ -127,7 +127,8 @@ enum UpdateAction: Sendable {
     case add(PathReference, UInt32)
     /// Removes the members of a set value, by its index, from a set.
     case delete(PathReference, UInt32)
-    /// Stands for an action with a mistake; an expression that holds one is never returned.
+    /// A placeholder for an invalid action; the parser never returns an expression that contains
+    /// one.
     case invalid(PathReference)
 
     var path: PathReference {
@@ -139,7 +140,7 @@ enum UpdateAction: Sendable {
     }
 }
 
-/// What a `SET` assigns.
+/// The right-hand side of a `SET` action.
 enum UpdateOperand: Sendable {
     case path(PathReference)
     /// An index of the expression attribute values.
@@ -148,6 +149,6 @@ enum UpdateOperand: Sendable {
     case listAppend(UInt16, UInt16)
     case plus(UInt16, UInt16)
     case minus(UInt16, UInt16)
-    /// Stands for an operand with a mistake.
+    /// A placeholder for an invalid operand.
     case invalid
 }

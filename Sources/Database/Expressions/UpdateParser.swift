@@ -16,14 +16,14 @@ struct UpdateParser: ~Copyable {
 
     mutating func parse() throws(ExpressionError) -> UpdateExpression {
         repeat { try self.section() } while self.core.token.kind != .end
-        self.core.noteClash(among: self.actions.map(\.path))
+        self.core.recordPathClash(among: self.actions.map(\.path))
         try self.core.finish()
         return UpdateExpression(
             actions: self.actions,
             operands: self.operands,
             paths: self.core.paths,
             values: self.core.substitutions.values,
-            countsActions: !self.core.isOfStatement
+            limitsRequestSize: !self.core.isPartiQL
         )
     }
 
@@ -34,7 +34,7 @@ struct UpdateParser: ~Copyable {
         guard let name = Self.name(of: kind) else { throw self.core.syntaxError() }
         self.core.advance()
         if self.sections.contains(kind) {
-            self.core.note(
+            self.core.recordError(
                 .section,
                 "The \"\(name)\" section can only be used once in an update expression;"
             )
@@ -45,7 +45,7 @@ struct UpdateParser: ~Copyable {
             switch kind {
             case .set: try self.assignment(to: path)
             case .remove: self.actions.append(.remove(path))
-            default: try self.change(of: path, kind, name)
+            default: try self.parseAddOrDelete(of: path, kind, name)
             }
         } while self.core.accept(.comma)
     }
@@ -62,12 +62,12 @@ struct UpdateParser: ~Copyable {
 
     private mutating func assignment(to path: PathReference) throws(ExpressionError) {
         try self.core.expect(.equal)
-        let operand = try self.assigned()
+        let operand = try self.parseAssignedValue()
         self.actions.append(.set(path, self.add(operand)))
     }
 
     /// The value of an `ADD` or `DELETE`, whose path is consumed.
-    private mutating func change(
+    private mutating func parseAddOrDelete(
         of path: PathReference,
         _ kind: TokenKind,
         _ name: String
@@ -80,7 +80,7 @@ struct UpdateParser: ~Copyable {
         }
         let type = self.core.substitutions.values[Int(index)].type
         if !type.isSet && !(kind == .add && type == .number) {
-            self.core.note(
+            self.core.recordError(
                 .operand,
                 "Incorrect operand type for operator or function; operator: \(name), operand type: "
                     + "\(Self.longName(of: type)), typeSet: ALLOWED_FOR_ADD_OPERAND"
@@ -113,15 +113,15 @@ struct UpdateParser: ~Copyable {
     }
 
     /// An operand, or a sum or difference of two; parentheses may enclose it or its operands.
-    private mutating func assigned() throws(ExpressionError) -> UpdateOperand {
-        if self.core.isOfStatement { return try self.sum() }
+    private mutating func parseAssignedValue() throws(ExpressionError) -> UpdateOperand {
+        if self.core.isPartiQL { return try self.sum() }
         let first: UpdateOperand
         if self.core.token.kind == .leftParenthesis {
             let open = self.core.token.start
-            try self.core.enter()
+            try self.core.increaseDepth()
             self.core.advance()
-            first = try self.assigned()
-            try self.core.close(open)
+            first = try self.parseAssignedValue()
+            try self.core.closeParenthesis(openedAt: open)
             switch first {
             case .plus, .minus: return first
             case .path, .value, .ifNotExists, .listAppend, .invalid: break
@@ -142,13 +142,13 @@ struct UpdateParser: ~Copyable {
         return sum
     }
 
-    /// Takes the sign that is the current token, and the operand behind it.
+    /// Parses the current `+` or `-` and the operand after it.
     private mutating func sum(with first: UpdateOperand) throws(ExpressionError) -> UpdateOperand {
         let isPlus = self.core.token.kind == .plus
         self.core.countOperator()
         self.core.advance()
         let second = try self.operand()
-        for operand in [first, second] { self.check(operand, .number, isPlus ? "+" : "-") }
+        for operand in [first, second] { self.checkType(of: operand, is: .number, for: isPlus ? "+" : "-") }
         let left = self.add(first)
         let right = self.add(second)
         return isPlus ? .plus(left, right) : .minus(left, right)
@@ -158,10 +158,10 @@ struct UpdateParser: ~Copyable {
         let token = self.core.token
         switch token.kind {
         case .leftParenthesis:
-            try self.core.enter()
+            try self.core.increaseDepth()
             self.core.advance()
-            let inner = try self.core.isOfStatement ? self.sum() : self.operand()
-            try self.core.close(token.start)
+            let inner = try self.core.isPartiQL ? self.sum() : self.operand()
+            try self.core.closeParenthesis(openedAt: token.start)
             return inner
         case .value:
             self.core.advance()
@@ -180,27 +180,27 @@ struct UpdateParser: ~Copyable {
     /// A call whose name is consumed; the current token is the parenthesis.
     private mutating func call(_ token: Token) throws(ExpressionError) -> UpdateOperand {
         self.core.countOperator()
-        try self.core.enter()
+        try self.core.increaseDepth()
         self.core.advance()
         var first = UpdateOperand.invalid
         var second = UpdateOperand.invalid
         var count = 0
         repeat {
-            let argument = try self.core.isOfStatement ? self.sum() : self.operand()
+            let argument = try self.core.isPartiQL ? self.sum() : self.operand()
             if count == 0 { first = argument } else if count == 1 { second = argument }
             count += 1
         } while self.core.accept(.comma)
         try self.core.expect(.rightParenthesis)
-        self.core.leave()
+        self.core.decreaseDepth()
 
         let name = self.core.bytes(of: token)
         let isAppend = name.elementsEqual("list_append".utf8)
         guard isAppend || name.elementsEqual("if_not_exists".utf8) else {
-            self.noteUnknown(name)
+            self.recordUnknownFunction(name)
             return .invalid
         }
-        for case .listAppend in [first, second] where !self.core.isOfStatement {
-            self.core.note(
+        for case .listAppend in [first, second] where !self.core.isPartiQL {
+            self.core.recordError(
                 .misplacedFunction,
                 "The function is not allowed to be used this way in an expression; function: "
                     + "list_append"
@@ -208,35 +208,35 @@ struct UpdateParser: ~Copyable {
             return .invalid
         }
         guard count == 2 else {
-            self.core.noteOperandCount(text(name), count)
+            self.core.recordOperandCountError(text(name), count)
             return .invalid
         }
         if isAppend {
-            for operand in [first, second] { self.check(operand, .list, "list_append") }
+            for operand in [first, second] { self.checkType(of: operand, is: .list, for: "list_append") }
             let left = self.add(first)
             let right = self.add(second)
             return .listAppend(left, right)
         }
         guard case .path(let path) = first else {
             if case .invalid = first { return .invalid }
-            self.core.noteLackOfPath("if_not_exists")
+            self.core.recordPathRequired("if_not_exists")
             return .invalid
         }
         return .ifNotExists(path, self.add(second))
     }
 
-    private mutating func noteUnknown(_ name: ArraySlice<UInt8>) {
+    private mutating func recordUnknownFunction(_ name: ArraySlice<UInt8>) {
         let problem =
             ConditionFunction(name) == nil
             ? "Invalid function name" : "The function is not allowed in an update expression"
-        self.core.note(.unknownUpdateFunction, "\(problem); function: \(text(name))")
+        self.core.recordError(.unknownUpdateFunction, "\(problem); function: \(text(name))")
     }
 
-    /// Notes a value of another type than an operator or function takes.
-    private mutating func check(_ operand: UpdateOperand, _ wanted: AttributeType, _ name: String) {
+    /// Records an error for a value whose type an operator or function does not accept.
+    private mutating func checkType(of operand: UpdateOperand, is wanted: AttributeType, for name: String) {
         guard case .value(let index) = operand, let type = self.core.type(ofValue: index),
             type != wanted
         else { return }
-        self.core.noteType(name, type.code)
+        self.core.recordTypeError(name, type.code)
     }
 }

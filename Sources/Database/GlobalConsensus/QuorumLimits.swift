@@ -4,36 +4,36 @@ public import Primitives
 public enum QuorumLimits {
     // MARK: Time
 
-    /// How often a voter tells the other two that it lives.
-    static let beat: Nanoseconds = .milliseconds(150)
-    /// A way between two regions that has carried nothing for so long is gone around.
+    /// The interval between a voter's heartbeats.
+    static let heartbeat: Nanoseconds = .milliseconds(150)
+    /// The silence on a direct link after which messages are relayed through the third region.
     static let detourAfter: Nanoseconds = .milliseconds(500)
-    /// A region that was not heard for so long, by any way, is lost.
-    public static let silence: Nanoseconds = .milliseconds(1_200)
-    /// Consensus is timed for one region; between regions its clock runs so many times as slowly.
+    /// The silence on all routes after which a region counts as lost.
+    public static let failureTimeout: Nanoseconds = .milliseconds(1_200)
+    /// The factor by which Raft's clock is slowed, since its timeouts are tuned for one region.
     static let slowdown: UInt64 = 3
-    /// A region leads again what it is preferred for once it has answered promptly for so long.
+    /// How long a preferred region must respond promptly before it gets leadership back.
     public static let returnDelay: Nanoseconds = .seconds(5)
-    /// Promptly: a round trip and the wait for a beat.
-    static let prompt: Nanoseconds = .milliseconds(800)
-    /// How long a request waits for its entry: twice what another leader takes.
-    public static let patience: Nanoseconds = .seconds(4)
-    /// A region that has not been level with the log for so long lets nobody wait.
+    /// The limit for a prompt response: a round trip plus the wait for a heartbeat.
+    static let responseTimeMax: Nanoseconds = .milliseconds(800)
+    /// How long a request waits for its entry, which is twice the duration of a failover.
+    public static let requestTimeout: Nanoseconds = .seconds(4)
+    /// The lag at which a region rejects requests immediately.
     static let lagMax: Nanoseconds = .seconds(3)
-    /// What was submitted, or announced, and has shown no effect after this may be lost.
-    static let doubtAfter: Nanoseconds = .seconds(1)
+    /// The time without any effect after which a submission may have been lost.
+    static let lossTimeout: Nanoseconds = .seconds(1)
 
     // MARK: Sizes
 
     /// Requests that wait for one log in one region, and their bytes.
     public static let waitingMax = 8_192
     static let waitingBytesMax = 32 << 20
-    /// Bytes of the writes of a batch that one entry takes.
+    /// The bytes of a batch's writes that fit in one entry.
     public static let batchBytes = 4 << 20
-    /// Bytes of an entry's requests; with what is stored beside it, it is one entry of a partition.
+    /// The maximum size of an entry's requests, so that it fits in one entry of a partition's log.
     public static let entryBytesMax = 6 << 20
-    /// With so many bytes committed and not applied a region takes no more entries.
+    /// The committed but unapplied bytes at which a region stops accepting entries.
     static let unappliedBytesMax = 16 << 20
-    /// Appends on their way to a region: one for each turn of a long round trip.
+    /// The limit on appends in flight to a region, enough for one per turn of a long round trip.
     static let appendsInFlightMax = 1_024
 }

@@ -1,38 +1,38 @@
 public import Primitives
 public import Raft
 
-/// What the voters of two regions say to each other.
+/// A message between the voters of two regions.
 public struct QuorumMessage: Equatable, Sendable {
     public enum Body: Equatable, Sendable {
-        case beat(Beat)
+        case heartbeat(Heartbeat)
         case raft(RaftMessage)
-        /// For the leader of this term, and no other.
+        /// A submission that only the leader of this term may accept.
         case submit(Term, Submission)
-        case rejected(epoch: UInt64, count: UInt64, Rejection)
+        case rejected(epoch: UInt64, count: UInt64, SubmissionRejection)
     }
 
-    /// How a voter stands.
-    public struct Beat: Equatable, Sendable {
+    /// A voter's periodic status.
+    public struct Heartbeat: Equatable, Sendable {
         var term: Term
         var leads: Bool
         var commit: LogIndex
         /// Every region has the log up to here.
         var floor: LogIndex
-        /// The receiver's messages come by the direct way.
-        var hearsDirectly: Bool
-        /// The region has the log's end on record.
+        /// Whether the sender receives the recipient's messages over the direct link.
+        var hasDirectContact: Bool
+        /// Whether the sender's region has persisted the log's end.
         var hasEnded: Bool
         var sentAt: Instant
-        /// `sentAt` of the receiver's last beat.
+        /// The `sentAt` of the last heartbeat from the recipient.
         var echo: Instant
     }
 
     public let from: RegionID
     public let to: RegionID
-    /// Where the sender's voter runs, and which of its region's it is.
+    /// The node of the sending voter; `epoch` orders the successive voters of its region.
     public let node: NodeID
     let epoch: UInt64
-    /// It has come by way of the third region.
+    /// Whether the message was relayed through the third region.
     var isDetoured = false
     public let body: Body
 }
@@ -45,9 +45,9 @@ extension QuorumMessage {
         writer.varint(self.epoch)
         writer.bool(self.isDetoured)
         switch self.body {
-        case .beat(let beat):
+        case .heartbeat(let heartbeat):
             writer.u8(1)
-            beat.encode(into: &writer)
+            heartbeat.encode(into: &writer)
         case .raft(let message):
             writer.u8(2)
             message.encode(into: &writer)
@@ -70,24 +70,24 @@ extension QuorumMessage {
         self.epoch = try reader.varint()
         self.isDetoured = try reader.bool()
         switch try reader.u8() {
-        case 1: self.body = .beat(try Beat(decoding: &reader))
+        case 1: self.body = .heartbeat(try Heartbeat(decoding: &reader))
         case 2: self.body = .raft(try RaftMessage(decoding: &reader))
         case 3: self.body = .submit(Term(try reader.varint()), try Submission(decoding: &reader))
         case 4:
             let (epoch, count) = (try reader.varint(), try reader.varint())
-            self.body = .rejected(epoch: epoch, count: count, try reader.choice())
+            self.body = .rejected(epoch: epoch, count: count, try reader.enumCase())
         default: throw DecodingError(offset: reader.offset)
         }
     }
 }
 
-extension QuorumMessage.Beat {
+extension QuorumMessage.Heartbeat {
     fileprivate func encode(into writer: inout ByteWriter) {
         writer.varint(self.term.value)
         writer.bool(self.leads)
         writer.varint(self.commit.value)
         writer.varint(self.floor.value)
-        writer.bool(self.hearsDirectly)
+        writer.bool(self.hasDirectContact)
         writer.bool(self.hasEnded)
         writer.u64(self.sentAt.nanoseconds)
         writer.u64(self.echo.nanoseconds)
@@ -98,7 +98,7 @@ extension QuorumMessage.Beat {
         self.leads = try reader.bool()
         self.commit = LogIndex(try reader.varint())
         self.floor = LogIndex(try reader.varint())
-        self.hearsDirectly = try reader.bool()
+        self.hasDirectContact = try reader.bool()
         self.hasEnded = try reader.bool()
         self.sentAt = Instant(nanoseconds: try reader.u64())
         self.echo = Instant(nanoseconds: try reader.u64())

@@ -1,15 +1,16 @@
 public import Primitives
 
-/// What a region wants in the shared log; with a time it is the payload of an entry.
+/// A region's proposal to the shared log, which the leader timestamps and appends.
 public struct Submission: Equatable, Sendable {
     public enum Content: Equatable, Sendable {
-        /// Nothing: who has applied it has all that was acknowledged before it was asked for.
+        /// A read barrier: a region that applies it has every write acknowledged before its
+        /// submission.
         case fence
-        /// Requests that every region carries out, one for each key.
+        /// Writes that every region executes, one per key.
         case writes(keys: [[UInt8]], body: [UInt8])
-        /// The table goes on in one region: no later entry has any effect.
+        /// Ends the log, so that later entries have no effect; the table continues in one region.
         case end
-        /// Its region is to keep the table, unless the log has named another than `inPlaceOf`.
+        /// Makes the submitting region the survivor if the current survivor is `inPlaceOf`.
         case survive(inPlaceOf: RegionID?)
 
         var keys: [[UInt8]] { if case .writes(let keys, _) = self { keys } else { [] } }
@@ -18,18 +19,18 @@ public struct Submission: Equatable, Sendable {
 
     /// Orders the submissions of one region.
     struct Number: Comparable, Sendable {
-        /// Of the voter that made it; a region's later ones have greater epochs.
+        /// The epoch of the submitting voter, which increases with each new voter of a region.
         var epoch: UInt64
         var count: UInt64
 
-        static func < (lhs: Self, rhs: Self) -> Bool {
+        static func < (_ lhs: Self, _ rhs: Self) -> Bool {
             (lhs.epoch, lhs.count) < (rhs.epoch, rhs.count)
         }
     }
 
     public let origin: RegionID
     let number: Number
-    /// Of the stamp of its first write, given by the log's leader; times rise along the log.
+    /// The timestamp of the first write, assigned by the leader and increasing along the log.
     public internal(set) var time: UInt64 = 0
     /// The machine's time, free of clock faults, at which the log's leader appended the entry.
     ///
@@ -50,7 +51,7 @@ extension Submission {
         return writer.bytes
     }
 
-    /// Nil for an entry of consensus' own, which is empty.
+    /// Decodes an entry's payload, or returns nil for the empty entries internal to Raft.
     init?(payload: [UInt8]) {
         var reader = ByteReader(payload)
         try? self.init(decoding: &reader)
@@ -95,14 +96,14 @@ extension Submission {
     }
 }
 
-/// Why a request has no entry that is applied here.
-public enum Rejection: UInt8, Equatable, Sendable {
-    /// Another region's write of the item was under way; it has no effect.
+/// The reason why a submission was not applied in this region.
+public enum SubmissionRejection: UInt8, Equatable, Sendable {
+    /// Another region's write to the item was in flight; the submission had no effect.
     case conflict
-    /// Too much waits; it has no effect.
+    /// Too many requests are waiting; the submission had no effect.
     case overloaded
-    /// No quorum could be asked; it has no effect.
+    /// No quorum was reachable; the submission had no effect.
     case unavailable
-    /// It was sent, and may take effect at any later time.
+    /// The submission was sent and may still take effect.
     case unknown
 }

@@ -1,7 +1,7 @@
 public import Primitives
 public import Raft
 
-/// How a voter speaks with the other two, and what it makes of their silence.
+/// Messaging and failure detection between the three voters.
 extension Voter {
     // MARK: Receiving
 
@@ -11,73 +11,73 @@ extension Voter {
         _ log: some LogStorage,
         into effects: inout [VoterEffect]
     ) {
-        guard let place = self.place(of: message.from), message.epoch >= self.links[place].epoch
+        guard let index = self.linkIndex(of: message.from), message.epoch >= self.links[index].epoch
         else { return }
         let (now, peer) = (time.now, message.from.voter)
-        guard message.to == self.own else { return self.passOn(message, now, &effects) }
-        let isNew = self.links[place].isLost || message.epoch > self.links[place].epoch
-        self.links[place].heard(message, now: now)
+        guard message.to == self.own else { return self.relay(message, now, &effects) }
+        let isNew = self.links[index].isLost || message.epoch > self.links[index].epoch
+        self.links[index].recordMessage(message, now: now)
         if isNew {
-            self.links[place].isLost = false
-            self.links[place].progressedAt = now
-            self.beatAt = now
-            self.step(now, &effects) { raft, _, asked in raft.peerReset(peer, into: &asked) }
+            self.links[index].isLost = false
+            self.links[index].progressedAt = now
+            self.nextHeartbeatAt = now
+            self.step(now, &effects) { raft, _, output in raft.peerReset(peer, into: &output) }
         }
         switch message.body {
-        case .beat(let beat): self.follow(beat, place, now, &effects)
-        // It catches up faster than it applies; the leader sends them again.
+        case .heartbeat(let heartbeat): self.handleHeartbeat(heartbeat, index, now, &effects)
+        // Drop entries that arrive faster than they are applied; the leader resends them.
         case .raft(.append(let append))
         where self.committedBytes > QuorumLimits.unappliedBytesMax && !append.entries.isEmpty:
             break
         case .raft(let raft):
-            // Who hears a leader helps nobody else to power.
-            let isLed = self.leader.map { self.hears($0, now: now) } == true
-            self.step(now, &effects) { replica, _, asked in
-                replica.message(from: peer, raft, leaseHeld: isLed, log, into: &asked)
+            // A voter in contact with a leader votes for no other candidate.
+            let isLed = self.leader.map { self.isAlive($0, now: now) } == true
+            self.step(now, &effects) { replica, _, output in
+                replica.receive(from: peer, raft, leaseHeld: isLed, log, into: &output)
             }
         case .submit(let term, let submission):
             if submission.origin == message.from {
                 self.admit(submission, in: term, time, &effects)
             }
         case .rejected(let epoch, let count, let rejection):
-            self.rejected(.init(epoch: epoch, count: count), rejection, &effects)
+            self.handleRejection(.init(epoch: epoch, count: count), rejection, &effects)
         }
     }
 
-    private mutating func follow(
-        _ beat: QuorumMessage.Beat,
-        _ place: Int,
+    private mutating func handleHeartbeat(
+        _ heartbeat: QuorumMessage.Heartbeat,
+        _ index: Int,
         _ now: Instant,
         _ effects: inout [VoterEffect]
     ) {
-        let peer = self.links[place].region.voter
-        self.floor = max(self.floor, beat.floor)
+        let peer = self.links[index].region.voter
+        self.floor = max(self.floor, heartbeat.floor)
         if self.raft.isLeader {
-            // The announcement of a commit is not answered, and so never repeated.
-            if beat.commit >= self.raft.commitIndex || beat.commit > self.links[place].commit {
-                self.links[place].progressedAt = now
-            } else if now.since(self.links[place].progressedAt) > QuorumLimits.silence {
-                self.links[place].progressedAt = now
-                self.step(now, &effects) { raft, _, asked in raft.peerReset(peer, into: &asked) }
+            // Raft never retransmits a commit announcement, so probe a peer that is stuck.
+            if heartbeat.commit >= self.raft.commitIndex || heartbeat.commit > self.links[index].commit {
+                self.links[index].progressedAt = now
+            } else if now.since(self.links[index].progressedAt) > QuorumLimits.failureTimeout {
+                self.links[index].progressedAt = now
+                self.step(now, &effects) { raft, _, output in raft.peerReset(peer, into: &output) }
             }
-        } else if self.raft.leader == peer, !beat.leads, beat.term >= self.raft.term {
+        } else if self.raft.leader == peer, !heartbeat.leads, heartbeat.term >= self.raft.term {
             self.step(now, &effects) { $0.leaderLost(now: $1, into: &$2) }
-        } else if self.raft.leader == nil, beat.leads, beat.term == self.raft.term {
-            self.step(now, &effects) { raft, _, asked in raft.leaderReturned(peer, into: &asked) }
+        } else if self.raft.leader == nil, heartbeat.leads, heartbeat.term == self.raft.term {
+            self.step(now, &effects) { raft, _, output in raft.leaderReturned(peer, into: &output) }
         }
-        self.links[place].commit = beat.commit
+        self.links[index].commit = heartbeat.commit
     }
 
     // MARK: Sending
 
-    /// Sends directly, or by way of the third region where only that is known to be reached.
+    /// Sends a message directly, or through the third region if only that link is known to work.
     func send(
         _ body: QuorumMessage.Body,
         to region: RegionID,
         _ now: Instant,
         _ effects: inout [VoterEffect]
     ) {
-        guard let place = self.place(of: region) else { return }
+        guard let index = self.linkIndex(of: region) else { return }
         let message = QuorumMessage(
             from: self.own,
             to: region,
@@ -85,39 +85,39 @@ extension Voter {
             epoch: self.epoch,
             body: body
         )
-        let (link, third) = (self.links[place], self.links[1 - place])
+        let (link, third) = (self.links[index], self.links[1 - index])
         if !link.isDirect(now: now), third.isDirect(now: now) {
             effects.append(.send(message, over: third.region, third.node))
-            // Beats go on trying the direct way.
-            guard case .beat = body else { return }
+            // Heartbeats also keep probing the direct link.
+            guard case .heartbeat = body else { return }
         }
         effects.append(.send(message, over: region, link.isDirect(now: now) ? link.node : nil))
     }
 
-    private func passOn(_ message: QuorumMessage, _ now: Instant, _ effects: inout [VoterEffect]) {
-        guard !message.isDetoured, let place = self.place(of: message.to) else { return }
+    private func relay(_ message: QuorumMessage, _ now: Instant, _ effects: inout [VoterEffect]) {
+        guard !message.isDetoured, let index = self.linkIndex(of: message.to) else { return }
         var message = message
         message.isDetoured = true
-        let link = self.links[place]
+        let link = self.links[index]
         effects.append(.send(message, over: link.region, link.isDirect(now: now) ? link.node : nil))
     }
 
-    /// Nil for a region that is not spoken with.
-    private func place(of region: RegionID) -> Int? {
+    /// Returns the index of a region's link, or nil if the region is not a current peer.
+    private func linkIndex(of region: RegionID) -> Int? {
         guard self.electorate.present.contains(region) else { return nil }
         return self.links.firstIndex { $0.region == region }
     }
 
     // MARK: Time
 
-    /// Time has passed; called a few times in each beat.
+    /// Runs the voter's timers; call it several times per heartbeat interval.
     public mutating func tick(now: Instant, into effects: inout [VoterEffect]) {
-        for place in self.links.indices
-        where !self.links[place].isLost && !self.links[place].isHeard(now: now) {
-            self.links[place].isLost = true
-            self.raft.peerDown(self.links[place].region.voter)
+        for index in self.links.indices
+        where !self.links[index].isLost && !self.links[index].isAlive(now: now) {
+            self.links[index].isLost = true
+            self.raft.peerDown(self.links[index].region.voter)
         }
-        if let leader = self.leader, leader != self.own, !self.hears(leader, now: now) {
+        if let leader = self.leader, leader != self.own, !self.isAlive(leader, now: now) {
             self.step(now, &effects) { $0.leaderLost(now: $1, into: &$2) }
         }
         if self.raft.term == .zero, self.electorate.voters[0] == self.own,
@@ -125,48 +125,48 @@ extension Voter {
         {
             self.step(now, &effects) { $0.campaign(now: $1, into: &$2) }
         }
-        if self.raft.isLeader { self.lead(now, &effects) }
+        if self.raft.isLeader { self.tickLeader(now, &effects) }
         self.step(now, &effects) { $0.tick(now: $1, into: &$2) }
         effects += self.submissions.expire(at: now).map { .rejected(ticket: $0, $1) }
-        if self.submissions.isInDoubt(now: now), self.leader != nil {
+        if self.submissions.mayBeLost(now: now), self.leader != nil {
             self.submissions.add(.fence, nil, now: now, nil)
         }
-        if self.beatAt <= now { self.beat(now, &effects) }
+        if self.nextHeartbeatAt <= now { self.sendHeartbeats(now, &effects) }
     }
 
-    private mutating func lead(_ now: Instant, _ effects: inout [VoterEffect]) {
+    private mutating func tickLeader(_ now: Instant, _ effects: inout [VoterEffect]) {
         guard self.links.contains(where: { !$0.isLost }) else {
-            return self.step(now, &effects) { raft, _, asked in raft.stepDown(into: &asked) }
+            return self.step(now, &effects) { raft, _, output in raft.stepDown(into: &output) }
         }
         let peers = self.raft.peerStatuses.filter {
             self.electorate.present.contains(RegionID(voter: $0.peer))
         }
         self.floor = max(self.floor, peers.reduce(self.raft.commitIndex) { min($0, $1.match) })
         let successor = self.electorate.voters.prefix { $0 != self.own }.first { region in
-            peers.contains { $0.peer == region.voter && $0.isLevel }
-                && self.links.contains { $0.region == region && $0.isSteady(now: now) }
+            peers.contains { $0.peer == region.voter && $0.isCaughtUp }
+                && self.links.contains { $0.region == region && $0.isStable(now: now) }
         }
-        guard let successor, let place = self.place(of: successor) else { return }
-        self.links[place].doubt()
-        self.step(now, &effects) { raft, _, asked in
-            _ = try? raft.transferLeadership(to: successor.voter, into: &asked)
+        guard let successor, let index = self.linkIndex(of: successor) else { return }
+        self.links[index].resetStability()
+        self.step(now, &effects) { raft, _, output in
+            _ = try? raft.transferLeadership(to: successor.voter, into: &output)
         }
     }
 
-    private mutating func beat(_ now: Instant, _ effects: inout [VoterEffect]) {
-        self.beatAt = now + QuorumLimits.beat
+    private mutating func sendHeartbeats(_ now: Instant, _ effects: inout [VoterEffect]) {
+        self.nextHeartbeatAt = now + QuorumLimits.heartbeat
         for link in self.links {
-            let beat = QuorumMessage.Beat(
+            let heartbeat = QuorumMessage.Heartbeat(
                 term: self.raft.term,
                 leads: self.raft.isLeader,
                 commit: self.raft.commitIndex,
                 floor: self.floor,
-                hearsDirectly: link.isHeardDirectly(now: now),
+                hasDirectContact: link.hasDirectContact(now: now),
                 hasEnded: self.hasEnded,
                 sentAt: now,
-                echo: link.beat?.sentAt ?? .zero
+                echo: link.heartbeat?.sentAt ?? .zero
             )
-            self.send(.beat(beat), to: link.region, now, &effects)
+            self.send(.heartbeat(heartbeat), to: link.region, now, &effects)
         }
     }
 }

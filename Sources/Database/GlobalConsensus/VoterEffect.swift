@@ -1,38 +1,39 @@
 public import Primitives
 public import Raft
 
-/// What a voter's host must do: nothing is sent before all up to the next flush is on record.
+/// An action for a voter's host, which must persist all effects up to the next flush before
+/// sending.
 public enum VoterEffect: Equatable, Sendable {
     case vote(Term, for: RegionID?)
-    /// These take the place of whatever the log has from the first of them on.
+    /// Persist these entries, replacing the log from the first one's index on.
     case append([Entry])
-    /// To the voter of a region, which may not be the last one on its way; without a node to any.
+    /// Send a message to the next region on its route, or to any node there if none is given.
     case send(QuorumMessage, over: RegionID, NodeID?)
-    case rejected(ticket: UInt64, Rejection)
+    case rejected(ticket: UInt64, SubmissionRejection)
 }
 
-/// What a region has on record of its voter.
+/// The persisted state of a region's voter.
 public struct VoterRecord: Equatable, Sendable {
     public var term = Term.zero
     public var vote: RegionID?
-    /// The entry before the first that is kept, and the last.
+    /// The entry before the first retained one.
     public var base = LogPosition.zero
     public var last = LogPosition.zero
     public var applied = LogIndex.zero
-    /// No entry that the log ever had has a later time.
+    /// An upper bound on the timestamps of all entries that the log has ever had.
     public var latest: UInt64 = 0
 
     public init() {}
 }
 
-/// How a region's voter stands, for people.
+/// A voter's state, for status reports.
 public struct VoterStatus: Equatable, Sendable {
     public var leader: RegionID?
     public var term: UInt64
     public var commit: UInt64
     public var applied: UInt64
-    /// The other regions that are heard.
-    public var heard: [RegionID]
-    /// False while writes and strong reads are refused: it has no quorum, or catches up.
-    public var isLevel: Bool
+    /// The other regions from which messages arrive.
+    public var reachable: [RegionID]
+    /// False while the region has no quorum or lags, and so rejects writes and consistent reads.
+    public var isCaughtUp: Bool
 }

@@ -1,29 +1,28 @@
 public import Primitives
 
-/// The source's meter of one (partition, destination): what is committed here and not acknowledged
-/// there, defined even while nothing moves.
+/// Measures a partition's changes that one destination has not acknowledged, even while replication
+/// is stalled.
 ///
-/// Backlog is a difference of running totals and therefore exact. The watermark age is the time
-/// since the commit of the oldest unacknowledged change. Commit times are kept as a queue of marks
-/// that halves itself when full, keeping the older mark of each pair: the age may then read high
-/// by one mark's span, but never low.
+/// The backlog is a difference of running totals and is exact. The watermark age is the time since
+/// the oldest unacknowledged commit. Commit times are sampled in a queue that keeps the older of
+/// each pair when it fills, so the age may be high by one sample interval but is never low.
 public struct BacklogMeter: Equatable, Sendable {
-    /// Marks kept; at 16 bytes each.
-    public static let marksMax = 512
+    /// The maximum number of samples, at 16 bytes each.
+    public static let samplesMax = 512
 
-    private struct Mark: Equatable, Sendable {
-        /// The ordinals from here up to the next mark were committed at `at` or later.
+    private struct CommitSample: Equatable, Sendable {
+        /// The changes from this ordinal up to the next sample were committed no earlier than `at`.
         var ordinal: UInt64
         var at: Instant
     }
 
     private(set) public var committed: ChangeTotals
     private(set) public var acknowledged: ChangeTotals
-    private var marks: [Mark] = []
-    /// Changes between two marks; doubles whenever the queue is thinned.
+    private var samples: [CommitSample] = []
+    /// The number of changes between samples, which doubles with each downsampling.
     private var stride: UInt64 = 1
 
-    /// Starts at a recorded cursor, with what the log holds behind it not yet fed.
+    /// Starts at a recorded cursor; the caller then reports the later commits.
     public init(from acknowledged: ChangeTotals) {
         self.committed = acknowledged
         self.acknowledged = acknowledged
@@ -34,78 +33,77 @@ public struct BacklogMeter: Equatable, Sendable {
         self.committed.bytes - Swift.min(self.acknowledged.bytes, self.committed.bytes)
     }
 
-    /// A local-origin change was committed, or was found in the log by a new leader.
+    /// Records a local write that committed at `instant`, or that a new leader found in the log.
     ///
-    /// - Parameters:
-    ///   - totals: including the change.
-    ///   - instant: of the commit.
-    public mutating func committed(_ totals: ChangeTotals, at instant: Instant) {
+    /// `totals` includes the write.
+    public mutating func recordCommit(_ totals: ChangeTotals, at instant: Instant) {
         guard totals > self.committed else { return }
         let isFirst = self.backlogChanges == 0
         self.committed = totals
         if isFirst {
-            self.marks.clear()
-            self.marks.append(Mark(ordinal: totals.changes, at: instant))
+            self.samples.clear()
+            self.samples.append(CommitSample(ordinal: totals.changes, at: instant))
             self.stride = 1
             return
         }
-        guard let last = self.marks.last, totals.changes >= last.ordinal + self.stride else {
+        guard let last = self.samples.last, totals.changes >= last.ordinal + self.stride else {
             return
         }
-        self.marks.append(Mark(ordinal: totals.changes, at: instant))
-        if self.marks.count > Self.marksMax { self.thin() }
+        self.samples.append(CommitSample(ordinal: totals.changes, at: instant))
+        if self.samples.count > Self.samplesMax { self.downsample() }
     }
 
-    /// The log shows when an unacknowledged change was committed: a new leader, which began with
-    /// totals alone, learns the true age from what it reads first.
-    public mutating func found(ordinal: UInt64, committedAt instant: Instant) {
+    /// Corrects the backlog's age with a commit time read from the log.
+    ///
+    /// A new leader starts with totals only and learns the true age from its first read.
+    public mutating func recordEarlierCommit(ordinal: UInt64, committedAt instant: Instant) {
         guard ordinal > self.acknowledged.changes, ordinal <= self.committed.changes,
-            let first = self.marks.first, instant < first.at
+            let first = self.samples.first, instant < first.at
         else { return }
-        self.marks.insert(Mark(ordinal: min(ordinal, first.ordinal), at: instant), at: 0)
-        if self.marks.count > Self.marksMax { self.thin() }
+        self.samples.insert(CommitSample(ordinal: min(ordinal, first.ordinal), at: instant), at: 0)
+        if self.samples.count > Self.samplesMax { self.downsample() }
     }
 
-    /// The destination acknowledged everything up to these totals.
-    public mutating func acknowledged(_ totals: ChangeTotals) {
+    /// Records that the destination acknowledged all changes up to `totals`.
+    public mutating func recordAcknowledgement(_ totals: ChangeTotals) {
         guard totals > self.acknowledged else { return }
         self.acknowledged = totals
         if totals > self.committed { self.committed = totals }
         if self.backlogChanges == 0 {
-            self.marks.removeAll(keepingCapacity: true)
+            self.samples.removeAll(keepingCapacity: true)
             return
         }
         let next = totals.changes + 1
-        let covering = self.marks.lastIndex { $0.ordinal <= next } ?? 0
-        self.marks.removeFirst(covering)
+        let covering = self.samples.lastIndex { $0.ordinal <= next } ?? 0
+        self.samples.removeFirst(covering)
     }
 
     /// The commit of the oldest change that is not acknowledged; nil when there is none.
-    public var oldest: Instant? { self.backlogChanges == 0 ? nil : self.marks.first?.at }
+    public var oldest: Instant? { self.backlogChanges == 0 ? nil : self.samples.first?.at }
 
-    /// How far the destination is behind: zero when it has everything.
+    /// Returns the age of the oldest unacknowledged change, or zero if there is none.
     public func watermarkAge(now: Instant) -> Nanoseconds { self.oldest.map { now.since($0) } ?? 0 }
 
-    /// What does not hold, in words.
+    /// Returns a description of each violated invariant.
     public func checkInvariants() -> [String] {
-        var broken = BrokenInvariants()
+        var broken = InvariantViolations()
         broken.expect(
             self.acknowledged.changes <= self.committed.changes,
             "more is acknowledged than committed"
         )
         broken.expect(
-            (self.backlogChanges == 0) == self.marks.isEmpty,
-            "\(self.marks.count) marks of \(self.backlogChanges) changes"
+            (self.backlogChanges == 0) == self.samples.isEmpty,
+            "\(self.samples.count) marks of \(self.backlogChanges) changes"
         )
-        broken.expect(self.marks.count <= Self.marksMax, "\(self.marks.count) marks")
-        for (left, right) in zip(self.marks, self.marks.dropFirst()) {
+        broken.expect(self.samples.count <= Self.samplesMax, "\(self.samples.count) marks")
+        for (left, right) in zip(self.samples, self.samples.dropFirst()) {
             broken.expect(left.ordinal <= right.ordinal, "marks out of order")
         }
         return broken.list
     }
 
-    private mutating func thin() {
-        self.marks = self.marks.indices.filter { $0 % 2 == 0 }.map { self.marks[$0] }
+    private mutating func downsample() {
+        self.samples = self.samples.indices.filter { $0 % 2 == 0 }.map { self.samples[$0] }
         self.stride *= 2
     }
 }

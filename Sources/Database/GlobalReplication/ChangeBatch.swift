@@ -1,21 +1,21 @@
 public import Primitives
 
-/// One change of one item on its way to another region: the whole new image, or a deletion.
+/// One replicated item change, carrying the full new image or a deletion.
 public struct RemoteChange: Equatable, Sendable {
-    /// The change's place in its source partition's stream; zero in a backfill.
+    /// The change's sequence number in its source partition, or zero in a backfill.
     public var ordinal: UInt64
     /// The item's encoded key.
     public var key: [UInt8]
-    /// The version's stamp and what it had seen.
+    /// The version's timestamp and causal past.
     public var version: VersionVector
     /// The packed item; nil for a deletion.
     public var image: [UInt8]?
     /// When it was committed at the source; zero in a backfill.
     public var committedAt: Instant
-    /// Of a change that a transaction made.
+    /// The transaction that made the change, if any.
     public var transaction: TransactionTag?
-    /// Transactions whose changes of the item this one stands for, too.
-    public var covered: [TransactionTag] = []
+    /// The transactions whose earlier changes to this item were coalesced into this one.
+    public var coalescedTransactions: [TransactionTag] = []
 
     public init(
         ordinal: UInt64,
@@ -33,25 +33,25 @@ public struct RemoteChange: Equatable, Sendable {
         self.transaction = transaction
     }
 
-    /// About what the change takes in a frame.
+    /// The approximate encoded size.
     public var size: Int { 32 + self.key.count + (self.image?.count ?? 0) }
 
     public func encode(into writer: inout ByteWriter) {
         let hasOthers = !self.version.others.isEmpty
         writer.u8(
             (self.image == nil ? 1 : 0) | (hasOthers ? 2 : 0) | (self.transaction != nil ? 4 : 0)
-                | (self.covered.isEmpty ? 0 : 8)
+                | (self.coalescedTransactions.isEmpty ? 0 : 8)
         )
         writer.varint(self.ordinal)
         writer.u64(self.committedAt.nanoseconds)
-        self.version.stamp.encode(into: &writer)
+        self.version.timestamp.encode(into: &writer)
         if hasOthers { self.version.encodeOthers(into: &writer) }
         writer.block(self.key)
         if let image = self.image { writer.block(image) }
         self.transaction?.encode(into: &writer)
-        guard !self.covered.isEmpty else { return }
-        writer.varint(UInt64(self.covered.count))
-        for tag in self.covered { tag.encode(into: &writer) }
+        guard !self.coalescedTransactions.isEmpty else { return }
+        writer.varint(UInt64(self.coalescedTransactions.count))
+        for tag in self.coalescedTransactions { tag.encode(into: &writer) }
     }
 
     public init(from reader: inout ByteReader) throws(DecodingError) {
@@ -59,41 +59,41 @@ public struct RemoteChange: Equatable, Sendable {
         guard flags <= 15 else { throw DecodingError(offset: reader.offset - 1) }
         self.ordinal = try reader.varint()
         self.committedAt = Instant(nanoseconds: try reader.u64())
-        let stamp = try Stamp(from: &reader)
+        let timestamp = try HybridTimestamp(from: &reader)
         self.version =
             flags & 2 != 0
-            ? try VersionVector(stamp: stamp, othersFrom: &reader) : VersionVector(stamp)
+            ? try VersionVector(timestamp: timestamp, othersFrom: &reader) : VersionVector(timestamp)
         self.key = try reader.block()
         self.image = flags & 1 == 0 ? try reader.block() : nil
         self.transaction = flags & 4 != 0 ? try TransactionTag(from: &reader) : nil
         guard flags & 8 != 0 else { return }
         for _ in 0..<(try reader.count()) {
-            self.covered.append(try TransactionTag(from: &reader))
+            self.coalescedTransactions.append(try TransactionTag(from: &reader))
         }
     }
 }
 
-/// Several changes of one partition, sent to one region as one frame.
+/// The changes that one partition sends to one region in one frame.
 ///
-/// Several changes of one key become the last of them, as the real service's replicator may also
-/// combine them; the extent still counts all.
+/// Changes to the same key are coalesced into the last one, as DynamoDB may also do. The extent
+/// still counts all of them.
 public struct ChangeBatch: Equatable, Sendable {
-    /// Which part of the source's stream the batch is.
+    /// The part of the source's change sequence that a batch covers.
     public enum Extent: Equatable, Sendable {
         /// The changes `previous + 1 ... upTo`.
         case following(previous: UInt64, upTo: UInt64)
-        /// A part of the source's items; moves no cursor.
+        /// A backfill chunk, which advances no cursor.
         case backfill
-        /// The last part of the source's items: with it the receiver has all changes `... upTo`.
+        /// The last backfill chunk, after which the receiver has all changes through `upTo`.
         case backfilled(upTo: UInt64)
-        /// No part of it: asks how many changes the receiver has made itself.
-        case question
+        /// No changes; requests the number of changes that the receiver has made itself.
+        case query
     }
 
     public var source: RegionID
     /// The number of the source partition.
     public var epoch: UInt64
-    /// Its keys: each partition of the destination that has some of them follows the stream.
+    /// The source partition's key range; every overlapping destination partition tracks the stream.
     public var range: KeyRange
     public var extent: Extent
     /// When it was sent, on the reference clock; zero for a backfill, which is not measured.
@@ -117,7 +117,7 @@ public struct ChangeBatch: Equatable, Sendable {
     /// The encoded batch, in a buffer that is usually allocated once.
     public var encoded: [UInt8] {
         var size = 96
-        for place in self.changes.indices { size += self.changes[place].size + 32 }
+        for position in self.changes.indices { size += self.changes[position].size + 32 }
         var writer = ByteWriter(reserving: size)
         self.encode(into: &writer)
         return writer.bytes
@@ -133,7 +133,7 @@ public struct ChangeBatch: Equatable, Sendable {
             writer.varint(previous)
             writer.varint(upTo)
         case .backfill: writer.u8(1)
-        case .question: writer.u8(3)
+        case .query: writer.u8(3)
         case .backfilled(let upTo):
             writer.u8(2)
             writer.varint(upTo)
@@ -155,7 +155,7 @@ public struct ChangeBatch: Equatable, Sendable {
             self.extent = .following(previous: previous, upTo: upTo)
         case 1: self.extent = .backfill
         case 2: self.extent = .backfilled(upTo: try reader.varint())
-        case 3: self.extent = .question
+        case 3: self.extent = .query
         default: throw DecodingError(offset: reader.offset - 1)
         }
         self.sentAt = Instant(nanoseconds: try reader.u64())

@@ -1,10 +1,10 @@
 public import Primitives
 
-/// What time it is on a node in this turn, and what stamps its writes.
+/// A node's clock readings for the current turn, and the hybrid clock that timestamps its writes.
 public struct Clocks: Sendable {
-    /// On the monotonic clock.
+    /// The monotonic time.
     public var now: Instant
-    /// On the wall clock, which may be wrong.
+    /// The wall-clock time, which may be skewed.
     public var wall: WallTime
     public var hybrid: HybridClock
 
@@ -18,9 +18,9 @@ public struct Clocks: Sendable {
         self.wall = wall
     }
 
-    /// The stamp of a new event.
-    public mutating func issue() -> Stamp { self.hybrid.issue(wall: self.wall) }
+    /// Issues the timestamp of a new write.
+    public mutating func nextTimestamp() -> HybridTimestamp { self.hybrid.nextTimestamp(wall: self.wall) }
 
-    /// What an exact clock shows now, where the host knows; else the wall clock's time.
-    public var exact: WallTime { self.hybrid.exact(at: self.now) ?? self.wall }
+    /// The time without injected skew if the host knows it, and otherwise the wall-clock time.
+    public var unskewed: WallTime { self.hybrid.unskewedTime(at: self.now) ?? self.wall }
 }

@@ -1,20 +1,21 @@
 public import Primitives
 
-/// One entry of the conflict ledger: an acknowledged write that last-writer-wins discarded.
+/// An entry of the conflict ledger: an acknowledged write that last-writer-wins discarded.
 ///
-/// The real service never tells who lost; Atoll keeps both sides so that an experiment can name
+/// DynamoDB never reports a lost write. Atoll keeps both versions so that experiments can show
 /// them.
 public struct ConflictRecord: Equatable, Sendable {
-    /// How the loser stood to the winner.
+    /// The causal relation between the loser and the winner.
     public enum Relation: UInt8, Sendable {
         /// Neither writer had seen the other's write: a true conflict.
         case concurrent = 0
-        /// The loser's writer had seen the winner, and yet a skewed clock gave the newer write the
-        /// smaller stamp. Possible with wall stamps only.
+        /// The loser causally followed the winner, but clock skew gave it the smaller timestamp.
+        ///
+        /// This happens only with wall-clock timestamps.
         case skewInversion = 1
     }
 
-    /// What a write stored, or would have stored.
+    /// The value that a write stored or would have stored.
     public enum Image: Equatable, Sendable {
         case deletion
         case item([UInt8])
@@ -28,28 +29,28 @@ public struct ConflictRecord: Equatable, Sendable {
     public var table: String
     /// The item's encoded key.
     public var key: [UInt8]
-    public var winner: Stamp
-    public var loser: Stamp
-    /// By how many nanoseconds each stamp ran ahead of an exact clock; nil where it is not known.
+    public var winner: HybridTimestamp
+    public var loser: HybridTimestamp
+    /// The nanoseconds by which each timestamp was ahead of the unskewed clock, if known.
     public var winnerLead: Int64?
     public var loserLead: Int64?
     public var relation: Relation
-    /// Where the decision was taken; every region that sees both versions takes the same one.
+    /// The region that resolved the conflict; every region picks the same winner.
     public var decidedBy: RegionID
     public var decidedAt: Instant
-    /// By an exact clock, if the host knows one, else by the node's own.
+    /// The unskewed time of resolution if known, and otherwise the node's wall-clock time.
     public var decidedAtWall: WallTime
     public var winnerImage: Image
     public var loserImage: Image
-    /// Of writes that transactions made.
+    /// The transactions that made the writes, if any.
     public var winnerTransaction: TransactionTag?
     public var loserTransaction: TransactionTag?
 
     public init(
         table: String,
         key: [UInt8],
-        winner: Stamp,
-        loser: Stamp,
+        winner: HybridTimestamp,
+        loser: HybridTimestamp,
         winnerLead: Int64? = nil,
         loserLead: Int64? = nil,
         relation: Relation,
@@ -73,8 +74,8 @@ public struct ConflictRecord: Equatable, Sendable {
         self.loserImage = loserImage
     }
 
-    /// What is kept of an image; nil stands for a deletion.
-    public static func kept(_ image: [UInt8]?) -> Image {
+    /// Returns the ledger's form of an image; nil means a deletion.
+    public static func retainedImage(_ image: [UInt8]?) -> Image {
         guard let image else { return .deletion }
         return image.count <= self.imageBytesMax ? .item(image) : .omitted(size: image.count)
     }
@@ -102,8 +103,8 @@ public struct ConflictRecord: Equatable, Sendable {
     public init(from reader: inout ByteReader) throws(DecodingError) {
         self.table = try reader.string()
         self.key = try reader.block()
-        self.winner = try Stamp(from: &reader)
-        self.loser = try Stamp(from: &reader)
+        self.winner = try HybridTimestamp(from: &reader)
+        self.loser = try HybridTimestamp(from: &reader)
         self.winnerLead = try reader.bool() ? Int64(bitPattern: try reader.u64()) : nil
         self.loserLead = try reader.bool() ? Int64(bitPattern: try reader.u64()) : nil
         guard let relation = Relation(rawValue: try reader.u8()) else {

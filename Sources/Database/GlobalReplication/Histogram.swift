@@ -33,8 +33,8 @@ public struct Histogram: Equatable, Sendable {
 
     public mutating func merge(_ other: Histogram) {
         guard other.count > 0 else { return }
-        self.cover(other.first)
-        self.cover(other.first + other.counts.count - 1)
+        self.extend(toInclude: other.first)
+        self.extend(toInclude: other.first + other.counts.count - 1)
         for (offset, count) in other.counts.enumerated() where count > 0 {
             self.add(count, at: other.first + offset)
         }
@@ -45,8 +45,7 @@ public struct Histogram: Equatable, Sendable {
         self.sum = overflow ? .max : sum
     }
 
-    /// The least recorded value that so many thousandths of all values do not exceed, as far as
-    /// buckets tell; zero when empty.
+    /// Returns the quantile at `perMille` thousandths, to bucket precision, or zero if empty.
     public func quantile(perMille: UInt64) -> Nanoseconds {
         precondition(perMille <= 1_000)
         guard self.count > 0 else { return 0 }
@@ -68,12 +67,12 @@ public struct Histogram: Equatable, Sendable {
     // MARK: Buckets
 
     private mutating func add(_ count: UInt32, at bucket: Int) {
-        self.cover(bucket)
+        self.extend(toInclude: bucket)
         let (total, overflow) = self.counts[bucket - self.first].addingReportingOverflow(count)
         self.counts[bucket - self.first] = overflow ? .max : total
     }
 
-    private mutating func cover(_ bucket: Int) {
+    private mutating func extend(toInclude bucket: Int) {
         if self.counts.isEmpty {
             self.first = bucket
             self.counts = [0]
@@ -88,7 +87,7 @@ public struct Histogram: Equatable, Sendable {
     }
 
     /// The buckets that are not empty, by number, for merging elsewhere.
-    public var filled: [(bucket: Int, count: UInt64)] {
+    public var nonEmptyBuckets: [(bucket: Int, count: UInt64)] {
         self.counts.enumerated().compactMap { offset, count in
             count > 0 ? (self.first + offset, UInt64(count)) : nil
         }

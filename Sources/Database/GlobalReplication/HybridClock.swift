@@ -1,100 +1,102 @@
 public import Primitives
 
-/// Issues the stamps of one node: the scalar form of hybrid logical clocks.
+/// Issues a node's timestamps, using the scalar form of a hybrid logical clock.
 ///
 /// Kulkarni et al. (*Logical Physical Clocks*, OPODIS 2014, §3) keep a pair (l, c): the largest
-/// physical time seen and a counter for events within it. Nanoseconds are finer than any node
-/// issues stamps, so the counter is folded into the time's low digits: an event at a standing or
-/// lagging physical clock gets the last time plus one. What the paper proves still holds: a stamp
-/// is greater than that of every event that happened before, and exceeds the largest physical time
-/// in its past by no more than the number of events issued since. One integer compares faster, and
-/// encodes smaller, than a pair.
+/// physical time seen and a counter. No node issues a timestamp every nanosecond, so the counter is
+/// folded into the time: if the physical clock stalls or lags, an event gets the last time plus
+/// one. One integer is smaller and compares faster than a pair.
 ///
-/// A node observes the stamp of the version that a write replaces before it stamps the write, so in
-/// hybrid mode a local write always wins over what its writer could see, however skewed the clocks.
+/// The paper's guarantees still hold. A timestamp exceeds those of all events that happened before
+/// it, and exceeds the largest physical time in its past by at most the number of events since.
+///
+/// A node observes the replaced version's timestamp before it timestamps a write. In hybrid mode a
+/// local write thus beats every version that its writer could see, whatever the clock skew.
 public struct HybridClock: Equatable, Sendable {
-    /// Which clock the stamps of a cluster follow.
+    /// The source of a cluster's timestamps.
     public enum Mode: UInt8, Sendable {
-        /// Physical time, pushed forward by every stamp observed.
+        /// Physical time, advanced by every observed timestamp.
         case hybrid
-        /// The node's own wall clock and nothing else, to show how skew loses newer writes. Once it
-        /// is right again so are the stamps.
+        /// Only the node's wall clock, to demonstrate how skew loses newer writes.
+        ///
+        /// Timestamps recover as soon as the clock is corrected.
         case wall
     }
 
     public let mode: Mode
     public let region: RegionID
-    /// What an exact wall clock shows when the reference clock stands at zero, if the host knows.
+    /// The unskewed wall-clock time at instant zero of the reference clock, if the host knows it.
     ///
-    /// It orders no writes: conflicts are explained by it, and records age by it.
-    private(set) public var exactZero: UInt64?
-    /// From when on that holds.
-    private(set) public var exactSince = Instant.zero
-    /// The greatest time issued or observed, in wall mode since the wall clock was last set back;
-    /// every later stamp exceeds it.
+    /// It explains conflicts and ages records, but never orders writes.
+    private(set) public var unskewedOrigin: UInt64?
+    /// The instant from which ``unskewedOrigin`` is valid.
+    private(set) public var unskewedSince = Instant.zero
+    /// The greatest time issued or observed, which every later timestamp exceeds.
+    ///
+    /// In wall mode it resets when the wall clock is set back.
     private(set) public var last: UInt64 = 0
-    /// What the wall clock showed when the last stamp was issued.
-    private var shown: UInt64 = 0
+    /// The wall-clock reading when the last timestamp was issued.
+    private var lastWall: UInt64 = 0
     private let bug: Bug?
 
-    public init(mode: Mode, region: RegionID, exactZero: UInt64? = nil, bug: Bug? = nil) {
+    public init(mode: Mode, region: RegionID, unskewedOrigin: UInt64? = nil, bug: Bug? = nil) {
         self.mode = mode
         self.region = region
-        self.exactZero = exactZero
+        self.unskewedOrigin = unskewedOrigin
         self.bug = bug
     }
 
-    /// What an exact clock showed at an instant.
-    public func exact(at instant: Instant) -> WallTime? {
-        self.exactZero.map { WallTime(nanoseconds: $0 &+ instant.nanoseconds) }
+    /// Returns the unskewed wall-clock time at an instant, if known.
+    public func unskewedTime(at instant: Instant) -> WallTime? {
+        self.unskewedOrigin.map { WallTime(nanoseconds: $0 &+ instant.nanoseconds) }
     }
 
-    /// The machine slept, which the reference clock does not count, or its own clock was set.
-    public mutating func setExact(zero: UInt64, now: Instant) {
-        self.exactZero = zero
-        self.exactSince = now
+    /// Updates the origin after the machine's clock was set or it slept, which stops the reference
+    /// clock.
+    public mutating func setUnskewedOrigin(_ zero: UInt64, now: Instant) {
+        self.unskewedOrigin = zero
+        self.unskewedSince = now
     }
 
-    /// By how much a stamp that was issued at an instant runs ahead of an exact clock; nil where
-    /// it is not known what that showed.
-    public func lead(of stamp: Stamp, at instant: Instant) -> Int64? {
-        guard instant >= self.exactSince else { return nil }
-        return self.exact(at: instant).map { Int64(bitPattern: stamp.time &- $0.nanoseconds) }
+    /// Returns how far a timestamp issued at `instant` was ahead of the unskewed clock, if known.
+    public func lead(of timestamp: HybridTimestamp, at instant: Instant) -> Int64? {
+        guard instant >= self.unskewedSince else { return nil }
+        return self.unskewedTime(at: instant).map { Int64(bitPattern: timestamp.time &- $0.nanoseconds) }
     }
 
-    /// The stamp of a new event.
+    /// Issues the timestamp of a new event.
     ///
-    /// In hybrid mode it is greater than every stamp before. A wall clock that is set back takes
-    /// its stamps along, so that only what it stamped while it was ahead goes on winning; some
-    /// times are then issued again, and ``Partition`` sees to it that no item has one twice.
-    public mutating func issue(wall: WallTime) -> Stamp {
-        let isSetBack = self.mode == .wall && wall.nanoseconds < self.shown
-        self.shown = wall.nanoseconds
+    /// In hybrid mode it exceeds all earlier timestamps. In wall mode it follows a clock that is
+    /// set back, so only writes made while the clock was ahead keep winning. Times can then repeat,
+    /// and ``Partition`` ensures that no item gets the same one twice.
+    public mutating func nextTimestamp(wall: WallTime) -> HybridTimestamp {
+        let isSetBack = self.mode == .wall && wall.nanoseconds < self.lastWall
+        self.lastWall = wall.nanoseconds
         if isSetBack, self.bug != .clockKeepsAhead {
             self.last = wall.nanoseconds
         } else {
             self.last = max(wall.nanoseconds, self.last + 1)
         }
-        return Stamp(time: self.last, region: self.region)
+        return HybridTimestamp(time: self.last, region: self.region)
     }
 
-    /// What does not hold, in words.
+    /// Returns a description of each violated invariant.
     ///
-    /// Nothing may push the clock out of its range, where it could not count on.
+    /// The clock must stay below ``timeMax`` so that it cannot overflow.
     public func checkInvariants() -> [String] {
-        var broken = BrokenInvariants()
+        var broken = InvariantViolations()
         broken.expect(self.last < Self.timeMax, "the hybrid clock stands at \(self.last)")
         return broken.list
     }
 
-    /// The year 2262: what no clock shows.
+    /// An upper bound on valid times, in the year 2262.
     private static let timeMax: UInt64 = 1 << 63
 
-    /// Takes note of another event's stamp, which later stamps will exceed; ignored in wall mode.
+    /// Ensures that later timestamps exceed this one; does nothing in wall mode.
     ///
-    /// A time that no clock shows is passed over: the clock could not count on from it.
-    public mutating func observe(_ stamp: Stamp) {
-        guard self.mode == .hybrid, stamp.time < Self.timeMax else { return }
-        self.last = max(self.last, stamp.time)
+    /// Times at or above ``timeMax`` are ignored, because they could overflow the clock.
+    public mutating func observe(_ timestamp: HybridTimestamp) {
+        guard self.mode == .hybrid, timestamp.time < Self.timeMax else { return }
+        self.last = max(self.last, timestamp.time)
     }
 }

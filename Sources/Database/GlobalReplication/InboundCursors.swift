@@ -1,12 +1,12 @@
 public import Primitives
 
-/// How much of other regions' streams a partition has taken in: per source partition, the ordinal
-/// of the last change.
+/// The ordinal of the last change that a partition has received from each remote source partition.
 ///
-/// The source partition's number is the stream's epoch. It is never reused, so a table that was
-/// deleted and made again at the source starts a new stream and not in the middle of the old one.
-/// Regions cut a table as they like: a partition follows every stream that may have keys of its
-/// own, and counts the changes of other keys, too.
+/// The source partition's number is the stream's epoch. Numbers are never reused, so a recreated
+/// table starts a new stream.
+///
+/// Regions partition a table independently. A partition tracks every stream that overlaps its
+/// range, and the ordinals also count changes outside that range.
 public struct InboundCursors: Equatable, Sendable {
     /// One source partition's stream.
     public struct Entry: Equatable, Sendable {
@@ -15,8 +15,8 @@ public struct InboundCursors: Equatable, Sendable {
         /// The keys of the source partition.
         public var range: KeyRange
         public var ordinal: UInt64
-        /// After a merge: where one of the parents had come further than ``ordinal``.
-        public fileprivate(set) var ahead = KeyLevels()
+        /// After a merge, the key ranges in which one parent was ahead of ``ordinal``.
+        public fileprivate(set) var ahead = KeyRangeProgress()
 
         public init(source: RegionID, epoch: UInt64, range: KeyRange = .whole, ordinal: UInt64) {
             self.source = source
@@ -25,40 +25,41 @@ public struct InboundCursors: Equatable, Sendable {
             self.ordinal = ordinal
         }
 
-        /// Whether the change of a key that has this ordinal was taken in.
+        /// Whether the change to `key` with this ordinal has been received.
         public func includes(_ ordinal: UInt64, of key: [UInt8]) -> Bool {
-            ordinal <= self.ordinal || ordinal <= self.ahead.level(at: key)
+            ordinal <= self.ordinal || ordinal <= self.ahead.progress(at: key)
         }
     }
 
-    /// What to do with a batch that arrives.
+    /// The position of an incoming batch relative to the cursor.
     public enum Verdict: Equatable, Sendable {
-        /// It continues the stream, or overlaps its end.
+        /// The batch continues the stream or overlaps its end.
         case inOrder
-        /// Everything in it has been taken in.
+        /// All its changes have been received before.
         case duplicate
-        /// Changes after `have` are missing before it.
+        /// Changes are missing between `have` and the batch.
         case gap(have: UInt64)
     }
 
-    /// Streams remembered per source region whose keys later ones have.
+    /// The number of superseded streams to track per source region.
     ///
-    /// Of more the oldest is forgotten. Should it still live, it is sent again from its start,
-    /// which changes nothing.
+    /// Beyond this the oldest is evicted. If it is still active, its source resends from the start,
+    /// which is harmless.
     public static let epochsMax = 64
 
-    /// By source, then epoch.
+    /// The cursors, sorted by source and then epoch.
     private(set) public var entries: [Entry] = []
 
     public init() {}
 
-    /// What an heir has of each stream that concerns it: as much as all its parents had.
+    /// Creates a child's cursors from the minimum of its parents' cursors for each overlapping
+    /// stream.
     public init(of parents: [(range: KeyRange, cursors: InboundCursors)], in range: KeyRange) {
         for entry in parents.flatMap(\.cursors.entries) {
             guard self[entry.source, entry.epoch] == nil,
                 let shared = entry.range.intersection(range)
             else { continue }
-            var levels = KeyLevels()
+            var levels = KeyRangeProgress()
             for parent in parents {
                 guard let own = parent.cursors[entry.source, entry.epoch] else { continue }
                 levels.raise(parent.range, to: own.ordinal)
@@ -66,27 +67,27 @@ public struct InboundCursors: Equatable, Sendable {
             }
             var joined = entry
             joined.ordinal = levels.lowest(in: shared)
-            joined.ahead = levels.highest > joined.ordinal ? levels : KeyLevels()
-            self.entries.insert(joined, at: self.place(entry))
+            joined.ahead = levels.highest > joined.ordinal ? levels : KeyRangeProgress()
+            self.entries.insert(joined, at: self.insertionIndex(for: entry))
         }
     }
 
     /// The index of a stream in ``entries``, through which callers read it without a copy.
-    public func position(_ source: RegionID, _ epoch: UInt64) -> Int? {
+    public func position(source: RegionID, epoch: UInt64) -> Int? {
         self.entries.indices.first {
             self.entries[$0].epoch == epoch && self.entries[$0].source == source
         }
     }
 
     public subscript(source: RegionID, epoch: UInt64) -> Entry? {
-        self.position(source, epoch).map { self.entries[$0] }
+        self.position(source: source, epoch: epoch).map { self.entries[$0] }
     }
 
     public func ordinal(source: RegionID, epoch: UInt64) -> UInt64 {
-        self.position(source, epoch).map { self.entries[$0].ordinal } ?? 0
+        self.position(source: source, epoch: epoch).map { self.entries[$0].ordinal } ?? 0
     }
 
-    /// Judges the batch of the changes `previous + 1 ... upTo`.
+    /// Classifies a batch that holds the changes `previous + 1 ... upTo`.
     public func verdict(
         source: RegionID,
         epoch: UInt64,
@@ -98,27 +99,27 @@ public struct InboundCursors: Equatable, Sendable {
         return previous <= have ? .inOrder : .gap(have: have)
     }
 
-    /// Records that a stream has been taken in so far; never moves backwards.
+    /// Advances a stream's cursor, which never moves backward.
     public mutating func advance(to entry: Entry) {
-        if let place = self.position(entry.source, entry.epoch) {
-            self.entries[place].ordinal = max(self.entries[place].ordinal, entry.ordinal)
-            if self.entries[place].ahead.highest <= entry.ordinal {
-                self.entries[place].ahead = KeyLevels()
+        if let index = self.position(source: entry.source, epoch: entry.epoch) {
+            self.entries[index].ordinal = max(self.entries[index].ordinal, entry.ordinal)
+            if self.entries[index].ahead.highest <= entry.ordinal {
+                self.entries[index].ahead = KeyRangeProgress()
             }
             return
         }
-        self.entries.insert(entry, at: self.place(entry))
+        self.entries.insert(entry, at: self.insertionIndex(for: entry))
         let own = self.entries.indices.filter { self.entries[$0].source == entry.source }
         guard own.count > Self.epochsMax else { return }
-        let succeeded = own.filter { place in
+        let superseded = own.filter { index in
             own.contains {
-                $0 > place && self.entries[$0].range.overlaps(self.entries[place].range)
+                $0 > index && self.entries[$0].range.overlaps(self.entries[index].range)
             }
         }
-        if succeeded.count > Self.epochsMax { self.entries.remove(at: succeeded[0]) }
+        if superseded.count > Self.epochsMax { self.entries.remove(at: superseded[0]) }
     }
 
-    private func place(_ entry: Entry) -> Int {
+    private func insertionIndex(for entry: Entry) -> Int {
         self.entries.firstIndex { ($0.source, $0.epoch) >= (entry.source, entry.epoch) }
             ?? self.entries.endIndex
     }
@@ -142,7 +143,7 @@ public struct InboundCursors: Equatable, Sendable {
                 range: try KeyRange(from: &reader),
                 ordinal: try reader.varint()
             )
-            entry.ahead = try KeyLevels(from: &reader)
+            entry.ahead = try KeyRangeProgress(from: &reader)
             if let last = self.entries.last,
                 (last.source, last.epoch) >= (entry.source, entry.epoch)
             {

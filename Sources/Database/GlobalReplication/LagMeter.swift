@@ -1,6 +1,6 @@
 public import Primitives
 
-/// The figures of one window of one (table, source region).
+/// The replication lag metrics of one table and source region over one window.
 public struct LagSummary: Equatable, Sendable {
     public var count: UInt64
     public var p50: Nanoseconds
@@ -19,7 +19,7 @@ public struct LagSummary: Equatable, Sendable {
     }
 }
 
-/// A minute of histograms, a second each.
+/// A sliding one-minute window of per-second histograms.
 public struct SlidingHistogram: Equatable, Sendable {
     public static let slotCount = 60
     public static let slotLength: Nanoseconds = .seconds(1)
@@ -34,7 +34,7 @@ public struct SlidingHistogram: Equatable, Sendable {
 
     public init() {}
 
-    /// Counts a value under the running second.
+    /// Records a value in the current second.
     public mutating func record(_ value: Nanoseconds, now: Instant) {
         let number = now.nanoseconds / Self.slotLength
         let oldest = Self.oldestSlot(now: now, slots: Self.slotCount)
@@ -45,7 +45,7 @@ public struct SlidingHistogram: Equatable, Sendable {
         self.slots[self.slots.count - 1].histogram.record(value)
     }
 
-    /// Everything of the last `seconds` seconds (at most 60), the running second included.
+    /// Returns the merged histogram of the last `seconds` (at most 60), including the current one.
     public func window(seconds: Int, now: Instant) -> Histogram {
         precondition((1...Self.slotCount).contains(seconds))
         let oldest = Self.oldestSlot(now: now, slots: seconds)
@@ -63,27 +63,26 @@ public struct SlidingHistogram: Equatable, Sendable {
     }
 }
 
-/// The destination's meter of one (table, source region): apply time minus commit time on the
-/// reference clock, per change.
+/// Measures replication lag at the destination, for one table and source region.
 ///
-/// Windows go by **arrival**: by commit, no lag could show that is longer than its window. While
-/// nothing arrives they are blind; that is why the sender's ``BacklogMeter`` stands beside it.
+/// A change's lag is its apply time minus its commit time on the reference clock. Samples are
+/// windowed by **arrival**, because windowing by commit would hide lags longer than the window. A
+/// stalled link yields no samples; the sender's ``BacklogMeter`` covers that case.
 public struct LagMeter: Equatable, Sendable {
     private(set) public var lags = SlidingHistogram()
-    /// Of the lags, what passed before a change was sent: the rest is the way.
+    /// The part of the lag that passed before the source sent the change.
     private(set) public var untilSent = SlidingHistogram()
 
     public init() {}
 
-    /// A change that was committed at the source was applied here; it is known of changes between
-    /// regions when they were sent.
-    public mutating func applied(
+    /// Records the lag of an applied change; `sentAt` is known only for cross-region changes.
+    public mutating func record(
         committedAt: Instant,
         sentAt: Instant = .zero,
         appliedAt: Instant
     ) {
-        // From before the machine was started anew: its lag is unknown, not zero. A little
-        // ahead is only a node whose turn began later.
+        // A commit time far in the future predates a machine restart, so the lag is unknown. One
+        // slightly ahead only means that the source's turn began later.
         guard committedAt.since(appliedAt) < .seconds(1) else { return }
         if sentAt > .zero {
             self.untilSent.record(sentAt.since(committedAt), now: appliedAt)
@@ -91,7 +90,7 @@ public struct LagMeter: Equatable, Sendable {
         self.lags.record(appliedAt.since(committedAt), now: appliedAt)
     }
 
-    /// The changes that arrived in the last so many seconds.
+    /// Summarizes the changes that arrived in the last `seconds`.
     public func summary(lastSeconds seconds: Int, now: Instant) -> LagSummary {
         LagSummary(self.lags.window(seconds: seconds, now: now))
     }

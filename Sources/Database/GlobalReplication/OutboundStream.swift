@@ -1,16 +1,17 @@
 public import Primitives
 
-/// The sending side of one replicator: which changes of a partition to ship to one region next.
+/// The sender's state for replicating one partition to one region.
 ///
-/// Works like a TCP sender whose segments are batches of changes and whose send buffer is the
-/// partition's log: it reads ahead of the acknowledgements as far as its window allows, takes
-/// cumulative acknowledgements, and goes back to what was acknowledged when the link is reset, the
-/// oldest batch is overdue or the receiver reports a gap. Nothing is dropped while it is paused or
-/// the link is cut: the cursor stands still, and the log is kept for it. Sending anything twice is
-/// harmless, since the receiver counts ordinals and last-writer-wins is idempotent.
+/// It works like a go-back-N TCP sender, with batches as segments and the partition's log as the
+/// send buffer. It reads ahead as far as its window allows and accepts cumulative acknowledgements.
+/// It rewinds to the acknowledged position after a link reset, a timeout or a reported gap.
+///
+/// The cursors satisfy `recorded <= acknowledged <= read`. A pause or cut link loses nothing,
+/// because the log is retained from the cursor. Resending is safe: the receiver deduplicates by
+/// ordinal, and last-writer-wins is idempotent.
 public struct OutboundStream: Equatable, Sendable {
-    /// What to read and send next.
-    public struct Plan: Equatable, Sendable {
+    /// The log range to read for the next batch.
+    public struct BatchPlan: Equatable, Sendable {
         /// The ordinal that the batch follows.
         public var previous: UInt64
         /// The first log index to read; the last is the committed one.
@@ -27,39 +28,41 @@ public struct OutboundStream: Equatable, Sendable {
     }
 
     public let limits: Limits
-    /// Everything up to here has been acknowledged.
+    /// The position through which the receiver has acknowledged all changes.
     private(set) public var acknowledged: ReplicationCursor
-    /// What the partition has on record; behind ``acknowledged`` by at most the record interval.
+    /// The cursor last proposed to the partition's log, which trails ``acknowledged`` by the record
+    /// interval.
     private(set) public var recorded: ReplicationCursor
-    /// Everything up to here has been read from the log, and sent if it was a change.
+    /// The position through which the log has been read and its changes sent.
     private(set) public var read: ReplicationCursor
     /// The highest ordinal that the receiver has ever reported.
     private(set) public var received: UInt64 = 0
-    /// A mistake to be found; only simulations set it.
+    /// An injected bug, set only by simulations.
     public var bug: Bug?
     /// ``Bug/replicatorSkips``: the next batch is to lose its changes.
     private var skipsNext = false
-    /// A paused stream sends nothing and forgets nothing; acknowledgements still count.
+    /// Whether sending is paused; the stream keeps its state and still accepts acknowledgements.
     public var isPaused = false
-    /// The next change may not be sent before.
+    /// The release time of the next change, if the replication delay holds it back.
     private(set) public var heldUntil: Instant?
     private var inFlight: [Batch] = []
     private(set) public var inFlightBytes = 0
-    /// When it was last seen that the receiver got on.
-    private var movedAt: Instant = .zero
-    private var hasMoved = false
-    /// How long nothing may move until it is sent again; doubles until something does.
-    private var patience: Nanoseconds
+    /// The time at which the receiver's progress was last observed.
+    private var progressedAt: Instant = .zero
+    private var hasProgressed = false
+    /// The time to wait for progress before resending, which doubles on each timeout.
+    private var retransmitTimeout: Nanoseconds
     private var recordedAt: Instant = .zero
     /// When the first batch since the last rewind was sent.
-    private var roundBegan: Instant?
-    /// The receiver has nobody to take batches in, or takes them bit by bit: it is not sent a whole
-    /// window of them, which other streams need.
+    private var firstSentAt: Instant?
+    /// Whether the receiver has no leader or accepts batches only in part.
+    ///
+    /// The window then shrinks to one batch, leaving the link to other streams.
     private var isCongested = false
 
     public init(from cursor: ReplicationCursor, limits: Limits = Limits()) {
         self.limits = limits
-        self.patience = limits.timeout
+        self.retransmitTimeout = limits.timeout
         self.acknowledged = cursor
         self.recorded = cursor
         self.read = cursor
@@ -67,56 +70,57 @@ public struct OutboundStream: Equatable, Sendable {
 
     public var inFlightCount: Int { self.inFlight.count }
 
-    /// When ``timeout(now:)`` has something to do.
+    /// The deadline for ``rewindIfTimedOut(now:)``, or nil if nothing is in flight.
     public var timeoutAt: Instant? {
-        self.inFlight.first.map { max($0.sentAt, self.movedAt) + self.patience }
+        self.inFlight.first.map { max($0.sentAt, self.progressedAt) + self.retransmitTimeout }
     }
 
     // MARK: Sending
 
-    /// The next read, or nil when paused, caught up or at the window's end.
+    /// Plans the next read, or returns nil if the stream is paused, delayed, caught up or out of
+    /// window.
     public func batchToSend(now: Instant, lastCommitted: UInt64, ignoresPause: Bool = false)
-        -> Plan?
+        -> BatchPlan?
     {
         guard !self.isPaused || ignoresPause, self.read.index < lastCommitted else { return nil }
         if let heldUntil, heldUntil > now { return nil }
         guard self.inFlight.count < self.limits.inFlightMax else { return nil }
         let window = self.isCongested ? self.limits.batchBytesMax : self.limits.inFlightBytesMax
         guard self.inFlightBytes < window else { return nil }
-        return Plan(
+        return BatchPlan(
             previous: self.read.totals.changes,
             from: self.read.index + 1,
             bytesMax: self.limits.batchBytesMax
         )
     }
 
-    /// Notes the receiver's progress, and returns whether entries are unread or a timeout is due.
+    /// Records the receiver's progress, and returns whether entries are unread or a timeout is due.
     public mutating func poll(now: Instant, lastCommitted: UInt64) -> Bool {
-        self.noteMove(now: now)
+        self.resetTimerOnProgress(now: now)
         return self.read.index < lastCommitted || self.timeoutAt.map { $0 <= now } == true
     }
 
-    /// The planned read met a change that has to wait.
+    /// Suspends sending until a delayed change's release time.
     public mutating func hold(until instant: Instant) { self.heldUntil = instant }
 
-    /// Whether a change that had to wait may be sent by now; said once.
-    public mutating func release(now: Instant) -> Bool {
+    /// Clears an expired hold and returns whether it did so.
+    public mutating func releaseHoldIfDue(now: Instant) -> Bool {
         guard let heldUntil, heldUntil <= now else { return false }
         self.heldUntil = nil
         return true
     }
 
-    /// The planned read ended at `index` without any change in it.
-    public mutating func skipped(upTo index: UInt64) {
+    /// Advances past a planned read that found no changes up to `index`.
+    public mutating func skip(upTo index: UInt64) {
         precondition(index >= self.read.index)
         self.read.index = index
-        self.settleIfIdle()
+        self.advanceIfIdle()
     }
 
-    /// The planned read ended at `cursor` with changes of `bytes` bytes.
+    /// Records a batch that ends at `cursor` as in flight.
     ///
-    /// - Returns: whether the batch must be sent; false when the receiver has it all, which happens
-    ///   to a new leader whose recorded cursor is old.
+    /// - Returns: false if the receiver already has it, as happens when a new leader starts from an
+    ///   old cursor. The caller then does not send it.
     public mutating func willSend(
         upTo cursor: ReplicationCursor,
         bytes: Int,
@@ -129,23 +133,23 @@ public struct OutboundStream: Equatable, Sendable {
             self.acknowledged = cursor
             return false
         }
-        self.noteMove(now: now)
-        self.roundBegan = self.roundBegan ?? now
+        self.resetTimerOnProgress(now: now)
+        self.firstSentAt = self.firstSentAt ?? now
         self.inFlight.append(Batch(cursor: cursor, bytes: bytes, sentAt: now))
         self.inFlightBytes += bytes
         return true
     }
 
-    // MARK: Answers
+    // MARK: Responses
 
-    /// The receiver has every change up to the ordinal.
+    /// Handles a cumulative acknowledgement through `ordinal`.
     ///
-    /// - Returns: whether the cursor moved.
+    /// - Returns: whether the cursor advanced.
     @discardableResult
-    public mutating func acknowledged(upTo ordinal: UInt64) -> Bool {
+    public mutating func acknowledge(upTo ordinal: UInt64) -> Bool {
         if ordinal > self.received {
             self.received = ordinal
-            self.hasMoved = true
+            self.hasProgressed = true
         }
         var count = 0
         while count < self.inFlight.count, self.inFlight[count].cursor.totals.changes <= ordinal {
@@ -155,20 +159,20 @@ public struct OutboundStream: Equatable, Sendable {
         }
         self.inFlight.removeFirst(count)
         self.isCongested = !self.inFlight.isEmpty && ordinal > self.acknowledged.totals.changes
-        self.settleIfIdle()
+        self.advanceIfIdle()
         return count > 0
     }
 
-    /// The receiver misses what follows the ordinal `have`, and says so to the batch of `sentAt`.
+    /// Rewinds after the receiver rejected the batch of `sentAt` because it has changes only
+    /// through `have`.
     ///
-    /// - Returns: false when it misses what it had acknowledged before. It has then lost its state,
-    ///   and the caller answers with ``restart(from:)`` at a cursor that the log still reaches, or
-    ///   with a backfill.
-    public mutating func gapReported(have: UInt64, sentAt: Instant) -> Bool {
-        self.acknowledged(upTo: have)
-        // Every batch behind a missing one is answered alike, and some late: what was sent before
-        // the last rewind is sent again anyway.
-        guard let roundBegan, sentAt >= roundBegan else { return true }
+    /// - Returns: false if the receiver has lost acknowledged changes. The caller must then
+    ///   backfill it, or call ``restart(from:)`` with a cursor that is still in the log.
+    public mutating func handleGap(have: UInt64, sentAt: Instant) -> Bool {
+        self.acknowledge(upTo: have)
+        // Every batch after a lost one reports the same gap. Ignore reports for batches sent before
+        // the last rewind, which are being resent anyway.
+        guard let firstSentAt, sentAt >= firstSentAt else { return true }
         self.rewind()
         if have < self.acknowledged.totals.changes, self.bug != .cursorBeforeCommit {
             self.received = have
@@ -177,47 +181,47 @@ public struct OutboundStream: Equatable, Sendable {
         return true
     }
 
-    /// The link was lost and made anew: batches may have been lost with it.
+    /// Rewinds after a reconnect, which may have lost batches.
     ///
-    /// How slow it was says nothing of now: what is lost again must not wait as long as then.
-    public mutating func linkReset() {
-        self.patience = self.limits.timeout
+    /// The backoff resets, because the old connection's speed does not predict the new one's.
+    public mutating func handleLinkReset() {
+        self.retransmitTimeout = self.limits.timeout
         if self.bug == .replicatorSkips, !self.inFlight.isEmpty { self.skipsNext = true }
         self.rewind()
     }
 
-    /// A batch arrived and found nobody to take it in.
+    /// Handles a batch that arrived but found no leader to accept it.
     ///
-    /// So it is not the link that is slow. Were the waits to go on doubling, a region that had no
-    /// leader for a minute would get nothing for another one.
-    public mutating func arrivedUntaken() {
+    /// The link works, so the backoff resets. Otherwise a minute without a leader would stall
+    /// replication for another minute.
+    public mutating func handleReceiverUnavailable() {
         self.isCongested = true
-        if self.bug != .waitsOnlyGrow { self.patience = self.limits.timeout }
+        if self.bug != .waitsOnlyGrow { self.retransmitTimeout = self.limits.timeout }
     }
 
     /// ``Bug/replicatorSkips``: whether the batch that is about to be sent loses its changes.
     public mutating func takeSkip() -> Bool { exchange(&self.skipsNext, with: false) }
 
-    /// Goes back to what was acknowledged when nothing was for too long.
+    /// Rewinds and doubles the timeout if the retransmission deadline has passed.
     ///
-    /// - Returns: whether it did.
-    public mutating func timeout(now: Instant) -> Bool {
-        self.noteMove(now: now)
+    /// - Returns: whether it rewound.
+    public mutating func rewindIfTimedOut(now: Instant) -> Bool {
+        self.resetTimerOnProgress(now: now)
         guard let at = self.timeoutAt, at <= now else { return false }
-        self.patience = min(2 * self.patience, self.limits.timeoutMax)
+        self.retransmitTimeout = min(2 * self.retransmitTimeout, self.limits.timeoutMax)
         self.rewind()
         return true
     }
 
-    private mutating func noteMove(now: Instant) {
-        guard self.hasMoved else { return }
-        self.hasMoved = false
-        self.movedAt = now
-        self.patience = self.limits.timeout
+    private mutating func resetTimerOnProgress(now: Instant) {
+        guard self.hasProgressed else { return }
+        self.hasProgressed = false
+        self.progressedAt = now
+        self.retransmitTimeout = self.limits.timeout
     }
 
-    /// Starts again at a cursor: behind the acknowledged one after the receiver lost its state, or
-    /// ahead of it after a backfill.
+    /// Restarts at an earlier cursor after the receiver lost its state, or at a later one after a
+    /// backfill.
     public mutating func restart(from cursor: ReplicationCursor) {
         self.acknowledged = cursor
         self.recorded = cursor
@@ -229,12 +233,12 @@ public struct OutboundStream: Equatable, Sendable {
         self.inFlight.removeAll(keepingCapacity: true)
         self.inFlightBytes = 0
         self.heldUntil = nil
-        self.roundBegan = nil
+        self.firstSentAt = nil
         self.read = self.acknowledged
     }
 
-    /// With nothing in flight, all that was read is settled.
-    private mutating func settleIfIdle() {
+    /// Advances the acknowledged index over entries without changes when nothing is in flight.
+    private mutating func advanceIfIdle() {
         guard self.inFlight.isEmpty, self.read.totals.changes <= self.acknowledged.totals.changes
         else { return }
         self.acknowledged.index = max(self.acknowledged.index, self.read.index)
@@ -242,9 +246,9 @@ public struct OutboundStream: Equatable, Sendable {
 
     // MARK: Invariants
 
-    /// What does not hold, in words.
+    /// Returns a description of each violated invariant.
     public func checkInvariants() -> [String] {
-        var broken = BrokenInvariants()
+        var broken = InvariantViolations()
         broken.expect(
             self.recorded.index <= self.acknowledged.index,
             "entry \(self.recorded.index) is on record, \(self.acknowledged.index) acknowledged"
@@ -277,10 +281,10 @@ public struct OutboundStream: Equatable, Sendable {
 
     // MARK: Recording
 
-    /// The cursor to put on record now, or nil when the last record is good enough.
+    /// Returns the cursor to persist now, or nil if the recorded one is recent enough.
     ///
-    /// A record is a log entry itself, so a cursor that moved past entries without changes alone
-    /// (such as its own records) is not worth one until many could be truncated.
+    /// Persisting a cursor appends a log entry itself. Progress over entries without changes is
+    /// therefore persisted only when it lets many entries be truncated.
     public func cursorToRecord(now: Instant, isUrgent: Bool = false) -> ReplicationCursor? {
         guard self.acknowledged.index > self.recorded.index else { return nil }
         let passed = self.acknowledged.index - self.recorded.index
@@ -295,29 +299,30 @@ public struct OutboundStream: Equatable, Sendable {
         return self.acknowledged
     }
 
-    /// The caller proposed the record.
-    public mutating func recordProposed(_ cursor: ReplicationCursor, now: Instant) {
+    /// Records that the caller proposed persisting `cursor`.
+    public mutating func didProposeCursor(_ cursor: ReplicationCursor, now: Instant) {
         self.recorded = cursor
         self.recordedAt = now
     }
 }
 
 extension OutboundStream {
-    /// The window.
+    /// The window size, timeouts and cursor persistence intervals.
     public struct Limits: Equatable, Sendable {
-        /// One batch; a single larger change still goes.
+        /// The target size of a batch; a single larger change is still sent.
         public var batchBytesMax = 256 << 10
         public var inFlightBytesMax = 4 << 20
         public var inFlightMax = 512
-        /// When nothing is acknowledged for so long, all that is unacknowledged is sent again; the
-        /// span doubles up to the maximum until something is, since a link can be that slow.
+        /// The initial retransmission timeout, which doubles up to `timeoutMax` to allow for slow
+        /// links.
         public var timeout: Nanoseconds = .seconds(5)
         public var timeoutMax: Nanoseconds = .seconds(160)
-        /// How often a moved cursor is worth a log entry.
+        /// The minimum interval between log entries that persist an advancing cursor.
         public var recordInterval: Nanoseconds = .seconds(1)
-        /// Entries without changes are worth a record only when so many could be truncated.
+        /// The number of passed entries after which the cursor is persisted even without changes.
         public var recordEntries: UInt64 = 4_096
-        /// Fewer are after a while: they may be large, and nothing may follow them.
+        /// The lower threshold after `recordIntervalLate`, because entries may be large and the log
+        /// may stay idle.
         public var recordEntriesLate: UInt64 = 64
         public var recordIntervalLate: Nanoseconds = .seconds(10)
 

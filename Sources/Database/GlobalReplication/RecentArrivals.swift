@@ -1,7 +1,6 @@
 public import Primitives
 
-/// What came in from one region: how much in all, and the longest that a change of the last second
-/// took.
+/// The total count of changes from one region, and their maximum lag in the last second.
 public struct RecentArrivals: Equatable, Sendable {
     private struct Slot: Equatable, Sendable {
         var number: UInt64
@@ -14,12 +13,12 @@ public struct RecentArrivals: Equatable, Sendable {
     private var slots: [Slot] = []
 
     private static let slotLength: Nanoseconds = .milliseconds(250)
-    /// A second, and the slot that has just begun.
+    /// Enough slots for one second plus the current slot.
     private static let slotsMax: UInt64 = 5
 
     public init() {}
 
-    public mutating func arrived(_ lag: Nanoseconds, at now: Instant) {
+    public mutating func record(lag: Nanoseconds, at now: Instant) {
         self.count += 1
         let number = now.nanoseconds / Self.slotLength
         if let last = self.slots.indices.last, self.slots[last].number == number {
@@ -30,8 +29,8 @@ public struct RecentArrivals: Equatable, Sendable {
         self.slots.append(Slot(number: number, longest: lag))
     }
 
-    /// Nil when nothing came within the last second.
-    public func longest(now: Instant) -> Nanoseconds? {
+    /// Returns the maximum lag in the last second, or nil if nothing arrived.
+    public func maxLag(now: Instant) -> Nanoseconds? {
         let number = now.nanoseconds / Self.slotLength
         return self.slots.lazy.filter { $0.number + Self.slotsMax > number }.map(\.longest).max()
     }

@@ -1,11 +1,10 @@
 public import Primitives
 
-/// Running totals of a partition's local-origin changes.
+/// The running count and size of a partition's local writes.
 ///
-/// `changes` numbers them from one: the ordinal of a change is the total that includes it. Streams
-/// between regions count in ordinals and not in log indexes, because the log also holds entries
-/// that are nobody's change (remote batches, cursor moves), and skipping those must not look like
-/// a gap.
+/// A change's **ordinal** is the value of `changes` that includes it, starting at one. Replication
+/// uses ordinals instead of log indexes because the log also holds remote batches and cursor
+/// updates, whose omission must not look like a gap.
 public struct ChangeTotals: Hashable, Comparable, Sendable {
     public var changes: UInt64
     public var bytes: UInt64
@@ -15,7 +14,7 @@ public struct ChangeTotals: Hashable, Comparable, Sendable {
         self.bytes = bytes
     }
 
-    public static func < (lhs: Self, rhs: Self) -> Bool { lhs.changes < rhs.changes }
+    public static func < (_ lhs: Self, _ rhs: Self) -> Bool { lhs.changes < rhs.changes }
 
     /// The totals after one more change of `bytes` bytes.
     public func adding(bytes: Int) -> ChangeTotals {
@@ -33,10 +32,10 @@ public struct ChangeTotals: Hashable, Comparable, Sendable {
     }
 }
 
-/// How far a replicator has been acknowledged by one destination.
+/// The log position through which one destination has acknowledged a partition's changes.
 public struct ReplicationCursor: Hashable, Sendable {
-    /// Every local-origin change at or below this log index has been acknowledged; the log may be
-    /// truncated up to here as far as this destination goes.
+    /// The log index through which all local writes are acknowledged; this destination needs no
+    /// earlier entries.
     public var index: UInt64
     /// The totals up to ``index``.
     public var totals: ChangeTotals
@@ -57,27 +56,27 @@ public struct ReplicationCursor: Hashable, Sendable {
     }
 }
 
-/// What a partition has on record of the way to one other region.
+/// A partition's persisted replication cursor for one destination region.
 public struct OutboundCursor: Hashable, Sendable {
     public var destination: RegionID
-    /// The change that added the region to the table.
+    /// The timestamp at which the region joined the table.
     ///
-    /// A region that left has dropped what it acknowledged: when it comes back it begins anew.
-    public var joined: Stamp
+    /// A region that leaves drops its data, so a cursor from an earlier membership is invalid.
+    public var joined: HybridTimestamp
     public var cursor: ReplicationCursor
 
-    public init(to destination: RegionID, since joined: Stamp, _ cursor: ReplicationCursor) {
+    public init(to destination: RegionID, since joined: HybridTimestamp, _ cursor: ReplicationCursor) {
         self.destination = destination
         self.joined = joined
         self.cursor = cursor
     }
 
-    /// Of a region that left the table: no log is kept for it.
-    public static func forgotten(_ destination: RegionID) -> OutboundCursor {
+    /// Returns the cursor for a region that left the table, which retains no log entries.
+    public static func removed(_ destination: RegionID) -> OutboundCursor {
         OutboundCursor(to: destination, since: .zero, ReplicationCursor(index: .max))
     }
 
-    public var isForgotten: Bool { self.cursor.index == .max }
+    public var isRemoved: Bool { self.cursor.index == .max }
 
     public func encode(into writer: inout ByteWriter) {
         writer.u8(self.destination.rank)
@@ -87,7 +86,7 @@ public struct OutboundCursor: Hashable, Sendable {
 
     public init(from reader: inout ByteReader) throws(DecodingError) {
         self.destination = RegionID(try reader.u8())
-        self.joined = try Stamp(from: &reader)
+        self.joined = try HybridTimestamp(from: &reader)
         self.cursor = try ReplicationCursor(from: &reader)
     }
 }

@@ -1,9 +1,9 @@
 public import Primitives
 
-/// What a version tells of the transaction that made it: which, and how many items that wrote.
+/// The ID and write count of the transaction that produced a version.
 ///
-/// It travels with the version, so that another region can tell when it has all of a transaction,
-/// and the ledger which of them last-writer-wins tore apart.
+/// The tag is replicated with the version. Other regions use it to detect when a transaction has
+/// fully arrived, and the ledger to identify transactions torn by last-writer-wins.
 public struct TransactionTag: Hashable, Sendable {
     public var id: TransactionID
     public var writes: UInt8

@@ -1,18 +1,19 @@
 public import Primitives
 public import Raft
 
-/// What a group's replica must not forget, beside its entries and items.
-public struct GroupFacts: Equatable, Sendable {
+/// A Raft replica's persistent state, other than its log entries and items.
+public struct GroupMetadata: Equatable, Sendable {
     public var term = Term.zero
     public var votedFor: ReplicaID?
-    /// The latest that were applied, or those that the group was founded with.
+    /// The last applied configuration, or the group's initial one.
     public var members = Configuration.none
     public var membersIndex = LogIndex.zero
-    /// The entry before the first of the log.
+    /// The position just before the first retained entry.
     public var base = LogPosition.zero
     public var last = LogPosition.zero
     public var applied = LogIndex.zero
-    /// A snapshot is coming in, or was cut short; what is there is of no use.
+    /// Whether a snapshot install is in progress or was interrupted, which invalidates the stored
+    /// data.
     public var isInstalling = false
 
     public init() {}
@@ -51,68 +52,68 @@ public struct GroupFacts: Equatable, Sendable {
     }
 }
 
-/// One group's log as the journal has it: what is on record, and where its entries lie.
+/// One Raft group's metadata and the locations of its entries in the journal.
 struct GroupLog {
     let id: PartitionID
-    var facts = GroupFacts()
-    var runs = RunList()
-    /// Up to where the log may go once the items have on disk what was applied by then.
-    var waiting: (base: LogPosition, turn: UInt64)?
-    /// The same, of a later turn.
-    var waitingNext: (base: LogPosition, turn: UInt64)?
-    /// Readers that go through the log from its beginning: it is not cut short meanwhile.
-    var holds = 0
+    var metadata = GroupMetadata()
+    var runs = EntryRunList()
+    /// The position through which to truncate once the item store has flushed `turn`.
+    var pendingTruncation: (base: LogPosition, turn: UInt64)?
+    /// A further truncation that waits for a later turn.
+    var nextTruncation: (base: LogPosition, turn: UInt64)?
+    /// The number of readers that currently prevent truncation.
+    var pinCount = 0
 
     init(_ id: PartitionID) { self.id = id }
 
-    func has(_ index: UInt64) -> Bool {
-        index > self.facts.base.index.value && index <= self.facts.last.index.value
+    func contains(_ index: UInt64) -> Bool {
+        index > self.metadata.base.index.value && index <= self.metadata.last.index.value
     }
 
-    /// Whether every entry that the log has lies somewhere.
-    var isWhole: Bool {
-        self.runs.covers(self.facts.base.index.value + 1, self.facts.last.index.value + 1)
+    /// Whether every entry from the base to the last index has a location.
+    var isComplete: Bool {
+        self.runs.covers(self.metadata.base.index.value + 1, self.metadata.last.index.value + 1)
     }
 }
 
-/// The logs of all groups, in the order in which they came.
+/// The logs of all Raft groups, stored densely and addressed by slot.
 struct GroupLogs {
     private(set) var all: [GroupLog] = []
-    private var places = NumberIndex()
-    /// Records of one group often follow each other.
+    private var slots = NumberIndex()
+    /// The last lookup, cached because consecutive records often belong to one group.
     private var latest: (id: PartitionID, place: Int)?
 
-    func place(of id: PartitionID) -> Int? { self.places[id.number] }
+    func slot(of id: PartitionID) -> Int? { self.slots[id.number] }
 
-    subscript(_ place: Int) -> GroupLog {
-        // Not a copy of all of it.
-        _read { yield self.all[place] }
-        _modify { yield &self.all[place] }
+    subscript(_ slot: Int) -> GroupLog {
+        // Yield in place to avoid copying the log.
+        _read { yield self.all[slot] }
+        _modify { yield &self.all[slot] }
     }
 
-    /// Adds a group unless it is there, and returns its place.
+    /// Returns a group's slot, adding the group if needed.
     mutating func add(_ id: PartitionID) -> Int {
         if let latest = self.latest, latest.id == id { return latest.place }
-        let place: Int
-        if let known = self.places[id.number] {
-            place = known
+        let slot: Int
+        if let known = self.slots[id.number] {
+            slot = known
         } else {
-            place = self.all.count
+            slot = self.all.count
             self.all.append(GroupLog(id))
-            self.places[id.number] = place
+            self.slots[id.number] = slot
         }
-        self.latest = (id, place)
-        return place
+        self.latest = (id, slot)
+        return slot
     }
 
-    /// Forgets a group; the last one takes its place.
+    /// Removes a group and moves the last group into its slot.
     mutating func remove(_ id: PartitionID) {
-        guard let place = self.places[id.number] else { return }
-        self.places[id.number] = nil
+        guard let slot = self.slots[id.number] else { return }
+        self.slots[id.number] = nil
         self.latest = nil
         let last = self.all.removeLast()
-        guard place < self.all.count else { return }
-        self.all[place] = last
-        self.places[last.id.number] = place
+        guard slot < self.all.count else { return }
+        self.all[slot] = last
+        self.slots[last.id.number] = slot
     }
 }

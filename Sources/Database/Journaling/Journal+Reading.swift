@@ -2,33 +2,32 @@ public import PartitionStore
 public import Primitives
 public import Raft
 
-/// Entries are read in the order of their indexes, from any segment, without holding more than is
-/// asked for.
+/// Reads log entries from the segments in index order, with bounded memory.
 extension Journal {
-    /// The term of an entry; nil when it is not there.
+    /// Returns an entry's term, or nil if the log does not contain it.
     public func term(_ group: PartitionID, at index: LogIndex) -> Term? {
-        guard let place = self.index.logs.place(of: group) else { return nil }
-        return self.index.logs[place].runs.run(with: index.value).map { Term($0.term) }
+        guard let location = self.index.logs.slot(of: group) else { return nil }
+        return self.index.logs[location].runs.run(containing: index.value).map { Term($0.term) }
     }
 
-    /// The entries from `from` on, none after `through`; nil when the first is not there.
+    /// Reads the entries in `from...through`, or returns nil if the first is missing.
     ///
-    /// At least one, and no more once their payloads reach `bytesMax`.
+    /// It returns at least one entry and stops once the payloads reach `bytesMax`.
     public func entries(
         _ group: PartitionID,
         _ from: LogIndex,
         through: LogIndex,
         bytesMax: Int
     ) throws(StoreError) -> [Entry]? {
-        guard let place = self.index.logs.place(of: group) else { return nil }
+        guard let location = self.index.logs.slot(of: group) else { return nil }
         var found: [Entry] = []
         var bytes = 0
         var next = from.value
         while next <= through.value, found.isEmpty || bytes < bytesMax,
-            var run = self.index.logs[place].runs.run(with: next)
+            var run = self.index.logs[location].runs.run(containing: next)
         {
             run.drop(from: through.value + 1)
-            let entries = try self.read(run, next, bytesMax: bytesMax - bytes)
+            let entries = try self.readEntries(of: run, from: next, bytesMax: bytesMax - bytes)
             for entry in entries { bytes += entry.payload.count }
             found += entries
             next += UInt64(entries.count)
@@ -36,36 +35,36 @@ extension Journal {
         return found.isEmpty ? nil : found
     }
 
-    /// Some entries of a run, from an index on, at least one.
-    func read(
-        _ run: Run,
-        _ first: UInt64,
+    /// Reads at least one entry of a run, starting at index `first`.
+    func readEntries(
+        of run: EntryRun,
+        from first: UInt64,
         bytesMax: Int
     ) throws(StoreError) -> [Entry] {
         var entries: [Entry] = []
         var bytes = 0
         var left = run
         left.drop(before: first)
-        let places = try self.places(of: left)
+        let offsets = try self.offsets(of: left)
         var position = 0
-        while position < places.count, entries.isEmpty || bytes < bytesMax {
-            // As many as lie close together are read at once.
-            let start = Int(places[position])
+        while position < offsets.count, entries.isEmpty || bytes < bytesMax {
+            // Coalesce nearby entries into one read.
+            let start = Int(offsets[position])
             var end = position + 1
             let reach = start + min(self.settings.readBytes, max(bytesMax - bytes, 512))
-            // Places rise, unless they have been damaged.
-            while end < places.count, Int(places[end]) < reach, places[end] > places[end - 1] {
+            // Offsets increase unless the segment index is corrupt.
+            while end < offsets.count, Int(offsets[end]) < reach, offsets[end] > offsets[end - 1] {
                 end += 1
             }
-            let last = Int(places[end - 1])
+            let last = Int(offsets[end - 1])
             let window = try self.files.read(
                 run.segment,
                 at: start,
-                count: last - start + Self.entryGuess
+                count: last - start + Self.entryBytesEstimate
             )
-            for place in places[position..<end] where entries.isEmpty || bytes < bytesMax {
+            for location in offsets[position..<end] where entries.isEmpty || bytes < bytesMax {
                 let index = left.first + UInt64(entries.count)
-                let entry = try self.entry(window, from: start, at: Int(place), run, index)
+                let entry = try self.decodeEntry(window, from: start, at: Int(location), run, index)
                 bytes += entry.payload.count
                 entries.append(entry)
             }
@@ -74,46 +73,46 @@ extension Journal {
         return entries
     }
 
-    /// What is read of the last entry of a window before its length is known.
-    private static let entryGuess = 2_048
-    /// Places that are looked up at once.
-    private static let placesMax = 1_024
+    /// The bytes to read for a window's last entry, whose length is not yet known.
+    private static let entryBytesEstimate = 2_048
+    /// The number of entry offsets to load at once.
+    private static let offsetsMax = 1_024
 
-    private func places(of run: Run) throws(StoreError) -> [UInt32] {
-        let count = min(run.count, Self.placesMax)
-        guard run.places.isEmpty else { return Array(run.places.prefix(count)) }
-        let bytes = try self.files.read(run.segment, at: run.placesAt, count: 4 * count)
-        guard bytes.count == 4 * count else { throw self.damage(run.segment, run.placesAt) }
+    private func offsets(of run: EntryRun) throws(StoreError) -> [UInt32] {
+        let count = min(run.count, Self.offsetsMax)
+        guard run.offsets.isEmpty else { return Array(run.offsets.prefix(count)) }
+        let bytes = try self.files.read(run.segment, at: run.offsetsStart, count: 4 * count)
+        guard bytes.count == 4 * count else { throw self.corruptionError(segment: run.segment, offset: run.offsetsStart) }
         return bytes.withUnsafeBytes { raw in (0..<count).map { raw.u32(at: 4 * $0) } }
     }
 
-    private func entry(
+    private func decodeEntry(
         _ window: [UInt8],
         from start: Int,
-        at place: Int,
-        _ run: Run,
+        at location: Int,
+        _ run: EntryRun,
         _ index: UInt64
     ) throws(StoreError) -> Entry {
-        if let entry = Entry(window, at: place - start, index, run.term) { return entry }
-        // It reaches out of what was read, or is damaged.
-        let head = try self.files.read(run.segment, at: place, count: Record.headBytes)
-        if let length = head.withUnsafeBytes({ Record.length($0, at: 0) }) {
-            let bytes = try self.files.read(run.segment, at: place, count: length)
+        if let entry = Entry(window, at: location - start, index, run.term) { return entry }
+        // The entry extends past the window or is corrupt. Read it on its own.
+        let head = try self.files.read(run.segment, at: location, count: JournalRecord.headerBytes)
+        if let length = head.withUnsafeBytes({ JournalRecord.length($0, at: 0) }) {
+            let bytes = try self.files.read(run.segment, at: location, count: length)
             if let entry = Entry(bytes, at: 0, index, run.term) { return entry }
         }
-        throw self.damage(run.segment, place)
+        throw self.corruptionError(segment: run.segment, offset: location)
     }
 
-    private func damage(_ segment: UInt64, _ place: Int) -> StoreError {
-        .corrupt("segment \(segment) of the log is damaged at byte \(place); \(refillAdvice)")
+    private func corruptionError(segment: UInt64, offset location: Int) -> StoreError {
+        .corrupt("segment \(segment) of the log is damaged at byte \(location); \(rebuildAdvice)")
     }
 }
 
 extension Entry {
-    /// The entry of an index and a term, if that is what lies there, whole and sound.
+    /// Decodes the entry at an offset, or returns nil unless its checksum, index and term match.
     fileprivate init?(_ bytes: [UInt8], at offset: Int, _ index: UInt64, _ term: UInt64) {
         let entry = bytes.withUnsafeBytes { raw -> Entry? in
-            guard let record = Record(raw, at: offset), record.isSound(raw),
+            guard let record = JournalRecord(raw, at: offset), record.hasValidChecksum(raw),
                 record.kind == .entry || record.kind == .moved, record.index == index,
                 record.term == term, let kind = Entry.Kind(rawValue: record.detail)
             else { return nil }
@@ -121,7 +120,7 @@ extension Entry {
                 term: Term(term),
                 index: LogIndex(index),
                 kind: kind,
-                payload: record.bytes(raw)
+                payload: record.payloadBytes(in: raw)
             )
         }
         guard let entry else { return nil }

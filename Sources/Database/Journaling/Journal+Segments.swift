@@ -2,207 +2,208 @@ import PartitionStore
 public import Primitives
 public import Raft
 
-/// Beginning, filing, emptying and giving up segments.
+/// Opens, seals, compacts and deletes segments.
 extension Journal {
     func hasRoom(for bytes: Int) -> Bool {
         guard self.isOpen, let newest = self.index.segments.newest else { return false }
         return newest.bytes + bytes <= self.capacity
     }
 
-    /// Begins a segment with the facts of all groups, so that those before are needed for their
-    /// entries alone.
+    /// Seals the current segment and opens one that starts with every group's metadata.
     ///
-    /// With `sync` it is on disk before anything follows: of what is not, a power cut may leave the
-    /// later part alone.
+    /// Earlier segments are then not needed for metadata. With `sync`, the header is made durable
+    /// first, because a power failure could otherwise keep later blocks but lose the header.
     func openSegment(for bytes: Int, sync: Bool) throws(StoreError) {
-        try self.fileNewest()
+        try self.sealNewestSegment()
         let number = (self.index.segments.newest?.number ?? 0) + 1
-        var facts = RecordBuffer(behind: Block.headBytes)
+        var metadata = RecordBuffer(reservingHeader: JournalBlock.headerBytes)
         for log in self.index.logs.all where self.bug != .factsLeftBehind {
-            facts.add(.facts, log.id, log.facts.encoded)
+            metadata.add(.metadata, log.id, log.metadata.encoded)
         }
-        let head = SegmentHead(number: number, owner: self.owner, firstTurn: self.turn + 1)
-        let start = SegmentHead.blocksStart
-        let needed = start + facts.bytes.count + bytes
-        // Else the facts of very many groups would fill a segment, and every turn begin another.
-        self.capacity = max(self.settings.segmentBytes, 4 * facts.bytes.count)
+        let head = SegmentHeader(number: number, owner: self.owner, firstTurn: self.turn + 1)
+        let start = SegmentHeader.blocksStart
+        let needed = start + metadata.bytes.count + bytes
+        // Grow with the metadata, or many groups would force a new segment on every turn.
+        self.capacity = max(self.settings.segmentBytes, 4 * metadata.bytes.count)
         try self.files.create(number, bytes: max(self.capacity, needed))
-        // In one piece, so that the beginning of what follows vouches for the head.
-        Block.seal(&facts, segment: number, turn: self.turn + 1)
-        try self.files.write(head.encoded + facts.bytes, to: number, at: 0)
+        // Write both in one call, so that a valid first block implies a written header.
+        JournalBlock.seal(&metadata, segment: number, turn: self.turn + 1)
+        try self.files.write(head.encoded + metadata.bytes, to: number, at: 0)
         if sync { try self.files.sync(number) }
-        let segment = Segment(number, firstTurn: self.turn + 1, bytes: start)
+        let segment = JournalSegment(number, firstTurn: self.turn + 1, bytes: start)
         self.index.segments.open(segment)
         self.isOpen = true
-        self.wrote(&facts, to: segment)
+        self.didWrite(&metadata, to: segment)
     }
 
-    /// Writes the contents behind the last block of the newest segment, and says where they are.
-    private func fileNewest() throws(StoreError) {
-        guard let segment = self.index.segments.newest, !segment.isFull else { return }
-        var contents = RecordBuffer()
-        var places: [(log: Int, first: UInt64, at: Int)] = []
-        for (place, log) in self.index.logs.all.enumerated() {
-            for run in log.runs.runs where run.segment == segment.number && !run.places.isEmpty {
+    /// Appends the index of entry offsets to the newest segment and writes the seal that locates
+    /// it.
+    private func sealNewestSegment() throws(StoreError) {
+        guard let segment = self.index.segments.newest, !segment.isSealed else { return }
+        var segmentIndex = RecordBuffer()
+        var locations: [(log: Int, first: UInt64, at: Int)] = []
+        for (position, log) in self.index.logs.all.enumerated() {
+            for run in log.runs.runs where run.segment == segment.number && !run.offsets.isEmpty {
                 var writer = ByteWriter(reserving: 4 * run.count)
-                for place in run.places { writer.u32(place) }
-                let at = segment.bytes + contents.byteCount + Record.headBytes
-                places.append((place, run.first, at))
-                contents.add(.places, log.id, index: run.first, term: run.term, writer.bytes)
+                for position in run.offsets { writer.u32(position) }
+                let at = segment.bytes + segmentIndex.byteCount + JournalRecord.headerBytes
+                locations.append((position, run.first, at))
+                segmentIndex.add(.offsets, log.id, index: run.first, term: run.term, writer.bytes)
             }
         }
         let seal = SegmentSeal(
-            contents: segment.bytes..<segment.bytes + contents.byteCount,
+            indexRange: segment.bytes..<segment.bytes + segmentIndex.byteCount,
             lastTurn: segment.lastTurn,
             entries: UInt64(segment.entries),
-            contentsChecksum: XXHash64.hash(contents.bytes)
+            indexChecksum: XXHash64.hash(segmentIndex.bytes)
         )
-        try self.files.write(contents.bytes, to: segment.number, at: segment.bytes)
+        try self.files.write(segmentIndex.bytes, to: segment.number, at: segment.bytes)
         try self.files.write(
             seal.encoded(for: segment.number),
             to: segment.number,
             at: SegmentSeal.offset
         )
-        for (log, first, at) in places {
-            self.index.logs[log].runs.filed(segment.number, first, at: at)
+        for (log, first, at) in locations {
+            self.index.logs[log].runs.didSeal(segment: segment.number, first: first, offsetsAt: at)
         }
-        self.index.segments.filed(
-            contents.byteCount,
+        self.index.segments.didSeal(
+            indexBytes: segmentIndex.byteCount,
             lastTurn: segment.lastTurn,
             entries: segment.entries
         )
         self.isOpen = false
     }
 
-    // MARK: What may go
+    // MARK: Truncation
 
-    /// The log before an entry is needed no more, once the items have on disk what they have now.
+    /// Truncates a group's log through `base` once the item store has flushed the current turn.
     ///
-    /// Until then it is what a crash is recovered from.
+    /// Until then, crash recovery needs those entries.
     public func compact(_ group: PartitionID, through base: LogPosition) {
-        guard let place = self.index.logs.place(of: group) else { return }
-        if self.bug == .segmentDroppedUnflushed { return self.cutShort(group, base) }
-        // What this turn changes may be part of it.
+        guard let position = self.index.logs.slot(of: group) else { return }
+        if self.bug == .segmentDroppedUnflushed { return self.truncate(group, through: base) }
+        // The pending turn may apply entries up to `base`, so wait for it too.
         let turn = self.pending.isEmpty ? self.turn : self.turn + 1
-        if self.index.logs[place].waiting == nil {
-            self.index.logs[place].waiting = (base, turn)
+        if self.index.logs[position].pendingTruncation == nil {
+            self.index.logs[position].pendingTruncation = (base, turn)
         } else {
-            self.index.logs[place].waitingNext = (base, turn)
+            self.index.logs[position].nextTruncation = (base, turn)
         }
-        if turn <= self.flushed { self.cutShort(place) }
+        if turn <= self.flushedTurn { self.truncateIfFlushed(slot: position) }
     }
 
-    /// Whether segments may go as soon as the items are on disk.
-    var waitsForItems: Bool {
-        self.index.segments.all.count > 1 && self.index.logs.all.contains { $0.waiting != nil }
+    /// Whether a flush of the item store could make segments obsolete.
+    var awaitsItemFlush: Bool {
+        self.index.segments.all.count > 1 && self.index.logs.all.contains { $0.pendingTruncation != nil }
     }
 
-    /// Someone reads a group's log from its beginning: it is not cut short until released.
-    public func hold(_ group: PartitionID) { self.changeHolds(group, by: 1) }
-    public func release(_ group: PartitionID) { self.changeHolds(group, by: -1) }
+    /// Prevents truncation of a group's log until the matching ``unpinLog(_:)``.
+    public func pinLog(_ group: PartitionID) { self.adjustPinCount(group, by: 1) }
+    public func unpinLog(_ group: PartitionID) { self.adjustPinCount(group, by: -1) }
 
-    private func changeHolds(_ group: PartitionID, by count: Int) {
-        guard let place = self.index.logs.place(of: group) else { return }
-        self.index.logs[place].holds = max(0, self.index.logs[place].holds + count)
+    private func adjustPinCount(_ group: PartitionID, by count: Int) {
+        guard let position = self.index.logs.slot(of: group) else { return }
+        self.index.logs[position].pinCount = max(0, self.index.logs[position].pinCount + count)
     }
 
-    /// The items have on disk all that was committed up to a turn.
+    /// Records that the item store has flushed `turn`, and runs the truncations that waited for it.
     func itemsFlushed(through turn: UInt64) {
-        guard turn > self.flushed else { return }
-        self.flushed = turn
-        self.index.segments.mayHaveDead = true
-        for place in self.index.logs.all.indices { self.cutShort(place) }
+        guard turn > self.flushedTurn else { return }
+        self.flushedTurn = turn
+        self.index.segments.mayHaveObsolete = true
+        for position in self.index.logs.all.indices { self.truncateIfFlushed(slot: position) }
     }
 
-    /// Gives up what the last turns left without use.
+    /// Deletes obsolete segments and picks one to compact if needed.
     ///
-    /// With `compactsSparse`, a sparse segment is emptied even if total garbage is within limits.
-    func tidyUp(compactsSparse: Bool) {
-        guard self.index.segments.mayHaveDead else { return }
-        self.removeDead()
-        self.considerEmptying(compactsSparse: compactsSparse)
+    /// With `compactsSparse`, a sparse segment is compacted even if total garbage is within limits.
+    func collectGarbage(compactsSparse: Bool) {
+        guard self.index.segments.mayHaveObsolete else { return }
+        self.removeObsoleteSegments()
+        self.pickSegmentToCompact(compactsSparse: compactsSparse)
     }
 
-    private func cutShort(_ place: Int) {
-        guard let waiting = self.index.logs[place].waiting, waiting.turn <= self.flushed,
-            self.index.logs[place].holds == 0
+    private func truncateIfFlushed(slot position: Int) {
+        guard let waiting = self.index.logs[position].pendingTruncation, waiting.turn <= self.flushedTurn,
+            self.index.logs[position].pinCount == 0
         else { return }
         var base = waiting.base
-        self.index.logs[place].waiting = self.index.logs[place].waitingNext
-        self.index.logs[place].waitingNext = nil
-        if let next = self.index.logs[place].waiting, next.turn <= self.flushed {
+        self.index.logs[position].pendingTruncation = self.index.logs[position].nextTruncation
+        self.index.logs[position].nextTruncation = nil
+        if let next = self.index.logs[position].pendingTruncation, next.turn <= self.flushedTurn {
             base = next.base
-            self.index.logs[place].waiting = nil
+            self.index.logs[position].pendingTruncation = nil
         }
-        self.cutShort(self.index.logs[place].id, base)
+        self.truncate(self.index.logs[position].id, through: base)
     }
 
-    private func cutShort(_ group: PartitionID, _ base: LogPosition) {
+    private func truncate(_ group: PartitionID, through base: LogPosition) {
         self.pending.add(.base, group, index: base.index.value, term: base.term.value)
     }
 
-    private func removeDead() {
-        for number in self.index.segments.takeDead(flushed: self.flushed) {
+    private func removeObsoleteSegments() {
+        for number in self.index.segments.takeObsolete(flushed: self.flushedTurn) {
             self.files.remove(number)
-            if self.emptied == number { self.emptied = nil }
+            if self.compactingSegment == number { self.compactingSegment = nil }
         }
     }
 
-    // MARK: Moving
+    // MARK: Compaction
 
-    /// Chooses the segment with the least that lives, if there is too much garbage.
-    private func considerEmptying(compactsSparse: Bool) {
-        guard self.emptied == nil else { return }
+    /// Picks the segment with the lowest share of live data, if there is too much garbage.
+    private func pickSegmentToCompact(compactsSparse: Bool) {
+        guard self.compactingSegment == nil else { return }
         let segments = self.index.segments
-        let living = segments.livingBytes
+        let live = segments.liveBytes
         let allowed = max(
-            living * self.settings.garbagePercentMax / 100,
+            live * self.settings.garbagePercentMax / 100,
             self.settings.garbageBytesMin
         )
-        let isOverLimit = segments.bytes - living > allowed
+        let isOverLimit = segments.bytes - live > allowed
         guard isOverLimit || compactsSparse else { return }
         let full = segments.all.dropLast().filter {
-            $0.living > 0 && !$0.isKept && $0.lastTurn <= self.flushed
+            $0.liveEntries > 0 && !$0.isUnreadable && $0.lastTurn <= self.flushedTurn
         }
         let emptiest = full.min { one, other in
-            one.livingBytes * other.bytes < other.livingBytes * one.bytes
+            one.liveBytes * other.bytes < other.liveBytes * one.bytes
         }
         guard let emptiest, isOverLimit || emptiest.isSparse else { return }
         let number = emptiest.number
-        self.emptied = number
-        self.unmoved = self.index.logs.all.compactMap { log in
+        self.compactingSegment = number
+        self.compactionCursors = self.index.logs.all.compactMap { log in
             log.runs.run(in: number, from: 0).map { (log.id, $0.first) }
         }
     }
 
-    /// Adds to the pending block some entries of the segment that is being emptied.
-    func moveSome() {
-        guard let segment = self.emptied else { return }
+    /// Copies a bounded batch of live entries from the segment being compacted to the pending
+    /// block.
+    func compactStep() {
+        guard let segment = self.compactingSegment else { return }
         var bytes = 0
-        while let next = self.unmoved.last, bytes < self.settings.movedBytesMax {
-            // What its log gave up meanwhile is passed over.
-            let run = self.index.logs.place(of: next.group).flatMap {
+        while let next = self.compactionCursors.last, bytes < self.settings.movedBytesMax {
+            // Skip entries that were truncated since compaction began.
+            let run = self.index.logs.slot(of: next.group).flatMap {
                 self.index.logs[$0].runs.run(in: segment, from: next.index)
             }
             guard let run else {
-                self.unmoved.removeLast()
+                self.compactionCursors.removeLast()
                 continue
             }
             let limit = self.settings.movedBytesMax - bytes
             let first = max(run.first, next.index)
-            guard let entries = try? self.read(run, first, bytesMax: limit),
+            guard let entries = try? self.readEntries(of: run, from: first, bytesMax: limit),
                 let last = entries.last
             else {
-                // Damaged: it stays where it is, for whoever needs it to find out.
-                self.index.segments.keep(segment)
-                return self.unmoved.removeAll()
+                // Keep the unreadable segment. A reader that needs it will report the error.
+                self.index.segments.markUnreadable(segment)
+                return self.compactionCursors.removeAll()
             }
             self.pending.add(.moved, entries, of: next.group)
             bytes += entries.reduce(0) { $0 + $1.size }
-            self.unmoved[self.unmoved.count - 1].index = last.index.value + 1
+            self.compactionCursors[self.compactionCursors.count - 1].index = last.index.value + 1
         }
         if self.bug == .movedEntriesLost { self.files.remove(segment) }
-        if self.unmoved.isEmpty, bytes == 0 { self.emptied = nil }
+        if self.compactionCursors.isEmpty, bytes == 0 { self.compactingSegment = nil }
     }
 
 }

@@ -2,35 +2,38 @@ public import PartitionStore
 public import Primitives
 public import Raft
 
-/// The one log of a node: what happens to all its groups, each change written once.
+/// A node's write-ahead log, shared by all its Raft groups and its item store.
 ///
-/// Entries of the groups' logs, votes and other small facts collect in one pending block, which is
-/// written once a turn, and made to survive a power cut once a turn where that is asked for. It is
-/// also the items' write-ahead log: what they do not have on disk yet is applied again from here.
-/// As with the items, what is pending cannot be read.
+/// Log entries, votes and other metadata accumulate in one pending block. ``commit(sync:)`` writes
+/// it once per event-loop turn, so all groups share one write and at most one sync. Pending records
+/// are not readable.
 ///
-/// It lies in segments (``SegmentHead``), of which only the newest is written to. A full one is
-/// given up when no log has an entry there any more; the few that keep one alive are moved.
+/// The item store has no WAL of its own. After a crash, its unflushed writes are replayed from the
+/// journal, so a log is truncated only after the store has flushed its effects.
+///
+/// The journal is a sequence of segments (``SegmentHeader``), and only the newest is appended to. A
+/// segment is deleted once it has no live entries or unflushed turns. Compaction copies the
+/// remaining entries out of mostly obsolete segments.
 public final class Journal {
     let files: any SegmentFiles
     let settings: JournalSettings
-    /// Whose it is, in a number.
+    /// A hash that identifies the node that owns the journal.
     let owner: UInt64
     @exclusivity(unchecked) var index: JournalIndex
-    @exclusivity(unchecked) var pending = RecordBuffer(behind: Block.headBytes)
+    @exclusivity(unchecked) var pending = RecordBuffer(reservingHeader: JournalBlock.headerBytes)
     /// The last turn that was written.
     @exclusivity(unchecked) public private(set) var turn: UInt64
-    /// The last turn of which the items have everything on disk.
-    @exclusivity(unchecked) var flushed: UInt64
-    /// Whether the newest segment is written to; after a restart another one is begun.
+    /// The last turn that the item store has fully flushed.
+    @exclusivity(unchecked) var flushedTurn: UInt64
+    /// Whether the newest segment accepts appends; a restart always opens a new one.
     @exclusivity(unchecked) var isOpen = false
-    /// How long the open segment may become.
+    /// The size limit of the open segment.
     @exclusivity(unchecked) var capacity = 0
-    /// The segment that is being emptied.
-    @exclusivity(unchecked) var emptied: UInt64?
-    /// What it has that was not moved yet: for each group the first such entry.
-    @exclusivity(unchecked) var unmoved: [(group: PartitionID, index: UInt64)] = []
-    /// A mistake to be found; only simulations set it.
+    /// The segment being compacted, if any.
+    @exclusivity(unchecked) var compactingSegment: UInt64?
+    /// For each group, the next index to copy out of the segment being compacted.
+    @exclusivity(unchecked) var compactionCursors: [(group: PartitionID, index: UInt64)] = []
+    /// An injected bug, set only by simulations.
     @exclusivity(unchecked) public var bug: Bug?
 
     init(
@@ -39,36 +42,36 @@ public final class Journal {
         _ settings: JournalSettings,
         _ index: JournalIndex,
         turn: UInt64,
-        flushed: UInt64
+        flushedTurn: UInt64
     ) {
         self.files = files
         self.owner = owner
         self.settings = settings
         self.index = index
         self.turn = turn
-        self.flushed = flushed
+        self.flushedTurn = flushedTurn
     }
 
-    /// What is on record of a group; nil when it has none here.
-    public func facts(of group: PartitionID) -> GroupFacts? {
-        guard let place = self.index.logs.place(of: group) else { return nil }
-        // Not by the subscript: without optimization Swift 6.3 reads so large a value after the
-        // `_read` has freed it, and the term is then whatever malloc left there.
-        return self.index.logs.all[place].facts
+    /// Returns a group's committed metadata, or nil for an unknown group.
+    public func metadata(of group: PartitionID) -> GroupMetadata? {
+        guard let slot = self.index.logs.slot(of: group) else { return nil }
+        // Avoid the subscript: unoptimized Swift 6.3 reads a value this large after `_read` has
+        // freed it, which yields a garbage term.
+        return self.index.logs.all[slot].metadata
     }
 
-    /// All groups that there is anything of.
+    /// The IDs of all groups in the journal.
     public var groups: [PartitionID] { self.index.logs.all.map(\.id) }
 
-    /// About how much of the segments the logs need; the rest is garbage, which has limits.
-    public var livingBytes: Int { self.index.segments.livingBytes }
+    /// The approximate size of the live entries in all segments.
+    public var liveBytes: Int { self.index.segments.liveBytes }
 
     // MARK: The pending block
 
     public var pendingBytes: Int { self.pending.byteCount }
 
-    /// Entries of a group's log, which follow its last one or replace what is there from the first
-    /// of them on.
+    /// Appends entries to a group's log, replacing any existing entries from the first index
+    /// onward.
     public func append(_ entries: [Entry], to group: PartitionID) {
         self.pending.add(.entry, entries, of: group)
     }
@@ -85,64 +88,65 @@ public final class Journal {
         self.pending.add(.members, group, index: index.value, writer.bytes)
     }
 
-    /// The items of this turn have everything up to an entry.
-    public func applied(through index: LogIndex, by group: PartitionID) {
+    /// Records that, with this turn, the item store reflects a group's log through `index`.
+    public func setApplied(through index: LogIndex, of group: PartitionID) {
         self.pending.add(.applied, group, index: index.value)
     }
 
-    /// A group's log is void and begins anew behind an entry; the vote is kept.
-    public func restart(_ group: PartitionID, behind base: LogPosition = .zero) {
-        self.forgetWaiting(group)
+    /// Discards a group's log and restarts it after `base`, keeping the term and vote.
+    public func resetLog(_ group: PartitionID, after base: LogPosition = .zero) {
+        self.cancelTruncations(group)
         self.pending.add(.restarted, group, index: base.index.value, term: base.term.value)
     }
 
-    /// A group begins to be given everything anew, or has been.
+    /// Records the start or end of a snapshot install.
     public func setInstalling(_ isInstalling: Bool, _ group: PartitionID) {
         self.pending.add(.installing, detail: isInstalling ? 1 : 0, group)
     }
 
-    /// Nothing is left of a group.
-    public func forget(_ group: PartitionID) {
-        self.forgetWaiting(group)
-        self.pending.add(.gone, group)
+    /// Deletes a group's log and metadata.
+    public func removeGroup(_ group: PartitionID) {
+        self.cancelTruncations(group)
+        self.pending.add(.removed, group)
     }
 
-    /// Where the log that is void was to begin means nothing behind its end.
-    private func forgetWaiting(_ group: PartitionID) {
-        guard let place = self.index.logs.place(of: group) else { return }
-        self.index.logs[place].waiting = nil
-        self.index.logs[place].waitingNext = nil
+    /// Cancels the pending truncations of a discarded log, which must not apply to its replacement.
+    private func cancelTruncations(_ group: PartitionID) {
+        guard let slot = self.index.logs.slot(of: group) else { return }
+        self.index.logs[slot].pendingTruncation = nil
+        self.index.logs[slot].nextTruncation = nil
     }
 
     // MARK: Commit
 
-    /// Writes the pending block: after a crash all of it is there, or nothing.
+    /// Writes the pending block atomically: recovery finds all of it or none.
     ///
-    /// On failure the block is kept, and the same call may be repeated.
+    /// With `sync` the block also survives a power failure. On failure the block is kept, and the
+    /// call may be retried.
     public func commit(sync: Bool) throws(StoreError) {
         guard !self.pending.isEmpty else { return }
-        let bytes = Block.headBytes + self.pending.byteCount
+        let bytes = JournalBlock.headerBytes + self.pending.byteCount
         if !self.hasRoom(for: bytes) { try self.openSegment(for: bytes, sync: sync) }
         guard let segment = self.index.segments.newest else {
             preconditionFailure("no segment is open")
         }
-        Block.seal(&self.pending, segment: segment.number, turn: self.turn + 1)
+        JournalBlock.seal(&self.pending, segment: segment.number, turn: self.turn + 1)
         try self.files.write(self.pending.bytes, to: segment.number, at: segment.bytes)
         if sync, self.bug != .newSegmentUnsynced || segment.bytes > self.settings.segmentBytes / 2 {
             try self.files.sync(segment.number)
         }
-        self.wrote(&self.pending, to: segment)
+        self.didWrite(&self.pending, to: segment)
         self.pending.clear()
     }
 
-    /// A block is where it belongs: what it says is true from here on.
-    func wrote(_ block: inout RecordBuffer, to segment: Segment) {
+    /// Advances the turn and indexes a written block, which makes its records readable.
+    func didWrite(_ block: inout RecordBuffer, to segment: JournalSegment) {
         self.turn += 1
-        self.index.segments.wrote(block.bytes.count, turn: self.turn)
+        self.index.segments.didWrite(block.bytes.count, turn: self.turn)
         block.bytes.withUnsafeBytes { bytes in
-            self.index.absorb(
+            self.index.applyRecords(
                 bytes,
-                Block.headBytes..<bytes.count,
+                JournalBlock.headerBytes..<bytes.count,
                 in: segment.number,
                 at: segment.bytes
             )
@@ -150,17 +154,17 @@ public final class Journal {
     }
 }
 
-/// What no entry of a log tells: changes of the items that are repeated as they are.
+/// Logs direct writes to the item store, which have no Raft entry and are replayed verbatim.
 extension Journal {
-    public func put(_ space: Space, _ key: [UInt8], _ value: [UInt8]) {
-        self.change(.put, space, key, value)
+    public func put(_ space: StoreSpace, _ key: [UInt8], _ value: [UInt8]) {
+        self.addStoreRecord(.put, space, key, value)
     }
 
-    public func deleteRange(_ space: Space, from: [UInt8], to: [UInt8]) {
-        self.change(.deleteRange, space, from, to)
+    public func deleteRange(_ space: StoreSpace, from: [UInt8], to: [UInt8]) {
+        self.addStoreRecord(.deleteRange, space, from, to)
     }
 
-    private func change(_ kind: RecordKind, _ space: Space, _ key: [UInt8], _ value: [UInt8]) {
+    private func addStoreRecord(_ kind: JournalRecordKind, _ space: StoreSpace, _ key: [UInt8], _ value: [UInt8]) {
         var writer = ByteWriter(reserving: key.count + value.count + 4)
         writer.block(key)
         writer.raw(value)

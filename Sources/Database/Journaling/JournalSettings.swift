@@ -1,20 +1,20 @@
 /// Sizes of a node's journal; the defaults suit thirty nodes on a laptop.
 public struct JournalSettings: Equatable, Sendable {
-    /// What a segment is made for; a larger turn makes a larger one.
+    /// The target size of a segment; a larger turn gets a larger segment.
     public var segmentBytes = 4 << 20
-    /// More than this behind what the items have on disk, and they are asked to write it there.
+    /// The amount of unflushed journal data that triggers a flush of the item store.
     ///
-    /// Bounds how much is applied again after a crash.
+    /// It bounds the replay after a crash.
     public var unflushedBytesMax = 32 << 20
-    /// After so many bytes it is asked anew what the items have on disk.
+    /// The bytes to write between polls of the item store's flushed turn.
     public var flushCheckBytes = 1 << 20
-    /// Entries are moved where there is more garbage than this share of what lives, in percent.
+    /// The garbage, as a percentage of live data, above which segments are compacted.
     public var garbagePercentMax = 100
-    /// Garbage that is left alone, however little lives beside it.
+    /// The garbage that is tolerated however little live data there is.
     public var garbageBytesMin = 8 << 20
-    /// Entries moved in one turn, in bytes.
+    /// The bytes that compaction copies per turn.
     public var movedBytesMax = 128 << 10
-    /// Entries read at once, in bytes.
+    /// The size of one coalesced read.
     public var readBytes = 64 << 10
 
     public init() {}

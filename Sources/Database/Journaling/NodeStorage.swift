@@ -1,33 +1,36 @@
 public import PartitionStore
 public import Primitives
 
-/// All of a node that outlives its process: the journal, and the items that follow from it.
+/// A node's persistent state: the journal and the item store derived from it.
 ///
-/// A turn is written to the journal first, whole or not at all, and then to the items, which keep
-/// it in memory until they flush. What a crash takes from them is applied again: entries by the
-/// replicas (``Journal/facts(of:)`` says how far), everything else here.
+/// Each event-loop turn commits in two steps:
+/// 1. Append the turn's block to the journal, atomically. This makes it durable.
+/// 2. Commit the item store's batch, which stays in memory until the next flush.
+///
+/// The item store therefore never commits a turn before the journal. After a crash, this type
+/// replays direct writes, and each replica reapplies its log up to the index in
+/// ``Journal/metadata(of:)``.
 public final class NodeStorage {
     public let journal: Journal
     public let items: any ItemStore
-    /// The turn under way is in the journal, and not yet in the items.
+    /// Whether the current turn is in the journal but not yet in the item store.
     @exclusivity(unchecked) private var isJournaled = false
-    /// Bytes written since it was asked what the items have on disk.
-    @exclusivity(unchecked) private var unchecked = 0
-    /// Bytes written since the items last had all on disk.
-    @exclusivity(unchecked) private var unflushed = 0
-    /// The last turn that the items were given; zero when none was since the start.
-    @exclusivity(unchecked) private var given: UInt64 = 0
-    /// The items were asked to flush, and have not done so.
+    /// The bytes written since the item store's flushed turn was last polled.
+    @exclusivity(unchecked) private var uncheckedBytes = 0
+    /// The bytes written since the item store last completed a flush.
+    @exclusivity(unchecked) private var unflushedBytes = 0
+    /// The last turn committed to the item store, or zero if there was none since startup.
+    @exclusivity(unchecked) private var lastItemTurn: UInt64 = 0
+    /// Whether a requested flush has yet to complete.
     @exclusivity(unchecked) private var isFlushing = false
     /// Bytes written since the last ``reclaimSpace(itemBytes:)``.
     @exclusivity(unchecked) private var recentBytes = 0
     /// Sparse segments are compacted while `recentBytes` is below this limit.
     @exclusivity(unchecked) private var compactionBudget = 0
 
-    /// Reads back what there is, which must be the owner's, or begins anew where there is nothing.
+    /// Recovers the storage of `owner`, or starts empty if there is none.
     ///
-    /// What must not be gone on with is refused as `corrupt`, with what to do about it. Only
-    /// simulations name a `bug`, a mistake to be found.
+    /// Unusable data throws `corrupt` with advice on recovery. Only simulations inject a `bug`.
     public init(
         _ files: any SegmentFiles,
         _ items: any ItemStore,
@@ -36,7 +39,7 @@ public final class NodeStorage {
         bug: Bug? = nil
     ) throws(StoreError) {
         let owner = XXHash64.hash(Array(owner.utf8))
-        var recovery = try Recovery(files, items)
+        var recovery = try JournalRecovery(files, items)
         try recovery.run(owner: owner)
         self.items = items
         self.journal = Journal(
@@ -45,24 +48,24 @@ public final class NodeStorage {
             settings,
             recovery.index,
             turn: recovery.turn,
-            flushed: recovery.flushed
+            flushedTurn: recovery.flushedTurn
         )
         self.journal.bug = bug
-        self.unflushed = recovery.index.segments.bytes(behind: recovery.flushed)
-        try self.commitRestored()
+        self.unflushedBytes = recovery.index.segments.bytes(after: recovery.flushedTurn)
+        try self.commitReplayed()
     }
 
-    /// For a node that keeps nothing: what it has goes with its process.
+    /// Returns storage that lasts only as long as the process.
     public static func inMemory() throws(StoreError) -> NodeStorage {
-        try NodeStorage(MemoryFiles(), MemoryStore(), owner: "")
+        try NodeStorage(MemorySegmentFiles(), MemoryStore(), owner: "")
     }
 
     public var pendingBytes: Int { self.journal.pendingBytes + self.items.pendingBytes }
 
-    /// Makes the turn durable: all of it, or nothing.
+    /// Commits the turn atomically, first to the journal and then to the item store.
     ///
-    /// - Parameter sync: whether it survives a power cut, and not only the death of the process.
-    /// - Throws: what the disk answered; the turn is kept, and the same call may be repeated.
+    /// With `sync` the turn survives a power failure, and not only a process crash. On an error the
+    /// turn is kept, and a retry does not journal it twice.
     public func commit(sync: Bool) throws(StoreError) {
         let bytes = self.journal.pendingBytes
         precondition(bytes > 0 || self.isJournaled || self.items.pendingBytes == 0)
@@ -72,54 +75,56 @@ public final class NodeStorage {
         }
         try self.items.commit(turn: self.journal.turn)
         self.isJournaled = false
-        self.given = self.journal.turn
-        self.unflushed += bytes
-        self.unchecked += bytes
+        self.lastItemTurn = self.journal.turn
+        self.unflushedBytes += bytes
+        self.uncheckedBytes += bytes
         self.recentBytes += bytes
-        self.tidyUp()
+        self.runMaintenance()
     }
 
-    /// Of no concern for the turn, which is durable: what cannot be read or flushed now shows when
-    /// it is needed.
-    private func tidyUp() {
-        if self.unchecked >= self.journal.settings.flushCheckBytes { try? self.checkFlushed() }
-        self.journal.tidyUp(compactsSparse: self.recentBytes < self.compactionBudget)
-        self.journal.moveSome()
+    /// Polls for flushes, deletes obsolete segments and advances compaction.
+    ///
+    /// Errors are ignored: the turn is already durable, and they resurface when the data is needed.
+    private func runMaintenance() {
+        if self.uncheckedBytes >= self.journal.settings.flushCheckBytes { try? self.checkFlushed() }
+        self.journal.collectGarbage(compactsSparse: self.recentBytes < self.compactionBudget)
+        self.journal.compactStep()
     }
 
-    /// Of what replicas apply again after a crash: it is in the journal already.
-    public func commitRestored() throws(StoreError) {
+    /// Commits replayed writes to the item store only, because the journal already has them.
+    public func commitReplayed() throws(StoreError) {
         guard self.items.pendingBytes > 0 else { return }
-        try self.items.commit(turn: self.journal.flushed)
+        try self.items.commit(turn: self.journal.flushedTurn)
     }
 
-    /// Learns what the items have on disk by now, so that the journal may forget it.
+    /// Reports the item store's flushed turn to the journal, and starts a flush if too much is
+    /// unflushed.
     func checkFlushed() throws(StoreError) {
-        self.unchecked = 0
+        self.uncheckedBytes = 0
         let turn = try self.items.flushedTurn()
-        if turn > self.journal.flushed {
+        if turn > self.journal.flushedTurn {
             self.journal.itemsFlushed(through: turn)
-            self.unflushed = 0
+            self.unflushedBytes = 0
             self.isFlushing = false
         }
-        if self.unflushed >= self.journal.settings.unflushedBytesMax { try self.flush() }
+        if self.unflushedBytes >= self.journal.settings.unflushedBytesMax { try self.flush() }
     }
 
-    /// Of a turn that they have on disk already the items would have nothing to say.
+    /// Starts a flush unless one is running or the item store has no unflushed turn.
     private func flush() throws(StoreError) {
-        guard !self.isFlushing, self.given > self.journal.flushed else { return }
+        guard !self.isFlushing, self.lastItemTurn > self.journal.flushedTurn else { return }
         try self.items.flush()
         self.isFlushing = true
     }
 
-    /// Nothing is written for now: time to put on disk what is in memory, if it is worth a file.
+    /// Flushes the item store of an idle node if that is worth a new file.
     ///
-    /// Called again and again, as long as nothing is: the journal then has only what logs need.
-    public func rest() {
+    /// The host calls this repeatedly while idle, which shrinks the journal to its live entries.
+    public func flushWhileIdle() {
         self.journal.files.trimSpares(to: 1)
         try? self.checkFlushed()
-        let isWorthIt = self.unflushed >= self.journal.settings.flushCheckBytes
-        if isWorthIt || self.journal.waitsForItems { try? self.flush() }
+        let isWorthIt = self.unflushedBytes >= self.journal.settings.flushCheckBytes
+        if isWorthIt || self.journal.awaitsItemFlush { try? self.flush() }
     }
 
     /// Shrinks the journal toward the size of the data; the host calls this every ten seconds.
@@ -137,21 +142,21 @@ public final class NodeStorage {
         self.compactionBudget = self.recentBytes < 2 * segment ? segment : 0
         self.recentBytes = 0
         try? self.checkFlushed()
-        if self.unflushed >= window { try? self.flush() }
-        self.journal.index.segments.mayHaveDead = true
+        if self.unflushedBytes >= window { try? self.flush() }
+        self.journal.index.segments.mayHaveObsolete = true
         // A moved entry must not follow a pending record that replaces it. The commit of that
-        // record tidies up instead.
-        if self.journal.pendingBytes == 0 { self.tidyUp() }
+        // record runs maintenance instead.
+        if self.journal.pendingBytes == 0 { self.runMaintenance() }
     }
 
-    // MARK: Changes that no entry tells of
+    // MARK: Direct writes without a Raft entry
 
-    public func put(_ space: Space, _ key: [UInt8], _ value: [UInt8]) {
+    public func put(_ space: StoreSpace, _ key: [UInt8], _ value: [UInt8]) {
         self.journal.put(space, key, value)
         self.items.put(space, key, value)
     }
 
-    public func deleteRange(_ space: Space, from: [UInt8], to: [UInt8]) {
+    public func deleteRange(_ space: StoreSpace, from: [UInt8], to: [UInt8]) {
         self.journal.deleteRange(space, from: from, to: to)
         self.items.deleteRange(space, from: from, to: to)
     }

@@ -1,27 +1,27 @@
 public import PartitionStore
 
-/// Where the segments of a journal lie: a host moves bytes, and knows nothing of what they say.
+/// File access for journal segments, which the host implements without knowing their format.
 public protocol SegmentFiles: AnyObject {
     /// The numbers of all segments that are there, in any order.
     func list() throws(StoreError) -> [UInt64]
 
-    /// Makes a segment with room for so many bytes; what lies in it does not matter.
+    /// Creates a segment with room for `bytes`; its initial contents are unspecified.
     func create(_ number: UInt64, bytes: Int) throws(StoreError)
 
-    /// Writes all of the bytes, or throws; then any part of them may have been written.
+    /// Writes all the bytes, or throws after writing any part of them.
     func write(
         _ number: UInt64,
         at offset: Int,
         _ bytes: UnsafeRawBufferPointer
     ) throws(StoreError)
 
-    /// What was written to the segment survives a power cut from here on.
+    /// Makes the segment's written data survive a power failure.
     func sync(_ number: UInt64) throws(StoreError)
 
-    /// Reads so many bytes, or those that there are.
+    /// Reads `count` bytes, or fewer at the end of the file.
     func read(_ number: UInt64, at offset: Int, count: Int) throws(StoreError) -> [UInt8]
 
-    /// Gives a segment up; its file may become that of a later one.
+    /// Removes a segment; its file may be recycled for a later one.
     func remove(_ number: UInt64)
 
     /// Deletes the files kept for later segments, except for `count` of them.
@@ -38,5 +38,5 @@ extension SegmentFiles {
     }
 }
 
-/// What to do about a directory that cannot be gone on with.
-public let refillAdvice = "the node can be rebuilt from its peers"
+/// The advice appended to errors about an unusable data directory.
+public let rebuildAdvice = "the node can be rebuilt from its peers"

@@ -1,86 +1,86 @@
 import Primitives
 
-/// What a segment begins with.
+/// The header of a segment file.
 ///
 /// ```
 /// 0    magic u64 | number u64 | owner u64 | first turn u64 | checksum u64
-/// 512  once it is full: the ``SegmentSeal``
-/// 1024 the first block, which has the facts of all groups; the turns' blocks; the contents
+/// 512  the SegmentSeal, once the segment is sealed
+/// 1024 a block with all groups' metadata | one block per turn | the segment index
 /// ```
-struct SegmentHead {
+struct SegmentHeader {
     /// `atolog01`: the last two letters name the layout of the segment and its blocks.
     static let magic: UInt64 = 0x3130_676F_6C6F_7461
     static let blocksStart = 1_024
 
     var number: UInt64
-    /// Whose journal it is.
+    /// A hash that identifies the node that owns the journal.
     var owner: UInt64
     var firstTurn: UInt64
 
 }
 
-extension SegmentHead {
+extension SegmentHeader {
 
     init?(_ bytes: [UInt8]) {
-        guard let fields = Fields.read(bytes, at: 0, count: 4), fields[0] == Self.magic,
-            fields[1] <= Record.numberMax, (1...Record.numberMax).contains(fields[3])
+        guard let fields = ChecksummedFields.read(bytes, at: 0, count: 4), fields[0] == Self.magic,
+            fields[1] <= JournalRecord.numberMax, (1...JournalRecord.numberMax).contains(fields[3])
         else { return nil }
         self.init(number: fields[1], owner: fields[2], firstTurn: fields[3])
     }
 
-    /// Whether a segment is whole in its beginning, and of another layout.
-    static func isOfOtherLayout(_ bytes: [UInt8]) -> Bool {
-        guard let magic = Fields.read(bytes, at: 0, count: 4)?[0] else { return false }
+    /// Whether the header is intact but names another format version.
+    static func hasUnknownFormat(_ bytes: [UInt8]) -> Bool {
+        guard let magic = ChecksummedFields.read(bytes, at: 0, count: 4)?[0] else { return false }
         return magic != self.magic && magic << 16 == self.magic << 16
     }
 
-    /// As long as everything before the first block.
+    /// The encoded header, padded to the start of the first block.
     var encoded: [UInt8] {
-        let fields = Fields.encode([Self.magic, self.number, self.owner, self.firstTurn])
+        let fields = ChecksummedFields.encode([Self.magic, self.number, self.owner, self.firstTurn])
         return fields + [UInt8](repeating: 0, count: Self.blocksStart - fields.count)
     }
 }
 
-/// Where the contents of a full segment lie: the places of the entries in it, by group.
+/// Locates a sealed segment's index, which lists each group's entry offsets.
 ///
-/// With it a segment need not be read to know what is there. It stands in a sector of its own: if
-/// its writing is cut short, the segment is read.
+/// It lets recovery skip the segment's blocks. The seal has its own sector, so a torn write only
+/// forces a full replay of the segment.
 struct SegmentSeal {
     static let offset = 512
 
-    var contents: Range<Int>
+    var indexRange: Range<Int>
     var lastTurn: UInt64
-    /// Entries that were written to it.
+    /// The number of entries written to the segment.
     var entries: UInt64
-    var contentsChecksum: UInt64
+    var indexChecksum: UInt64
 
 }
 
 extension SegmentSeal {
 
     init?(_ bytes: [UInt8], of number: UInt64) {
-        guard let fields = Fields.read(bytes, at: Self.offset, count: 6), fields[0] == number,
+        guard let fields = ChecksummedFields.read(bytes, at: Self.offset, count: 6), fields[0] == number,
             let start = UInt32(exactly: fields[1]), let end = UInt32(exactly: fields[2]),
-            start <= end, fields[3] <= Record.numberMax, fields[4] <= Record.numberMax
+            start <= end, fields[3] <= JournalRecord.numberMax, fields[4] <= JournalRecord.numberMax
         else { return nil }
         self.init(
-            contents: Int(start)..<Int(end),
+            indexRange: Int(start)..<Int(end),
             lastTurn: fields[3],
             entries: fields[4],
-            contentsChecksum: fields[5]
+            indexChecksum: fields[5]
         )
     }
 
     func encoded(for number: UInt64) -> [UInt8] {
-        Fields.encode([
-            number, UInt64(self.contents.lowerBound), UInt64(self.contents.upperBound),
-            self.lastTurn, self.entries, self.contentsChecksum,
+        ChecksummedFields.encode([
+            number, UInt64(self.indexRange.lowerBound), UInt64(self.indexRange.upperBound),
+            self.lastTurn, self.entries, self.indexChecksum,
         ])
     }
 }
 
-/// Numbers of eight bytes, and a checksum behind them.
-private enum Fields {
+/// Encodes a sequence of 64-bit integers followed by their checksum.
+private enum ChecksummedFields {
     static func encode(_ fields: [UInt64]) -> [UInt8] {
         var writer = ByteWriter(reserving: fields.count * 8 + 8)
         for field in fields { writer.u64(field) }

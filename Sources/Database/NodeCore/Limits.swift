@@ -1,41 +1,43 @@
 public import Primitives
 import RaftGroups
 
-/// Every bound of a node in one place; over a bound a request is refused, nothing grows.
+/// The resource limits and timeouts of a node, beyond which requests are rejected.
 public enum NodeLimits {
-    /// Requests of clients and peers that wait for an answer at once.
+    /// The maximum number of concurrent client and peer requests.
     public static let requestsMax = 20_000
-    /// Items in one page are cut at this many bytes before the filter, as the service does.
+    /// The size of a page before filtering, as in DynamoDB.
     static let pageBytes = 1 << 20
     /// Bytes of a vector index that one search reads in one turn.
     static let searchBytesPerTurn = 4 << 20
     /// Bytes of the items that one search returns.
     static let searchResultBytes = 16 << 20
-    /// A BatchGetItem answer stops at this many bytes; the rest is returned as unprocessed.
+    /// The item bytes in a BatchGetItem response; the remaining keys are returned as unprocessed.
     static let batchBytes = 16 << 20
-    /// And at this many as JSON, which may be sixty times longer: `1e125` counts for two bytes.
+    /// The JSON bytes in a BatchGetItem response.
+    ///
+    /// JSON can be sixty times the item size: `1e125` counts as two bytes.
     static let batchTextBytes = 32 << 20
     static let textBytesPerByteMax = 70
-    /// A partition reads so many bytes at a time for a BatchGetItem.
+    /// The bytes that a partition reads at a time for a BatchGetItem.
     static let batchReadBytes = 1 << 20
-    /// With so many bytes of a BatchWriteItem at leaders, its other parts wait.
+    /// The bytes of a BatchWriteItem in flight at which its remaining parts wait.
     static let batchWriteBytes = 1 << 20
-    /// What a TransactGetItems may answer with.
+    /// The maximum size of a TransactGetItems response.
     static let transactionBytes = 4 << 20
-    /// How long a request may look for a leader before it fails: several times what a failover
-    /// takes.
-    static let requestPatience: Nanoseconds = .milliseconds(3_000)
-    /// How long a transaction waits for a younger one that holds an item: less than marks are left
-    /// alone, of which it has others.
-    static let conflictPatience: Nanoseconds = .milliseconds(1_000)
-    /// How long a transaction asks whether its token was used for something else.
-    static let tokenPatience: Nanoseconds = .milliseconds(500)
-    /// How long a request that was handed to another node may take.
+    /// How long a request waits for a leader, which is several times the duration of a failover.
+    static let requestTimeout: Nanoseconds = .milliseconds(3_000)
+    /// How long a transaction waits for a younger one that holds an item.
     ///
-    /// It ends sooner when that node is lost or no longer shows that it hears this one; a leader
-    /// that cannot commit steps down and says so long before. With `requestPatience` it is less
-    /// than the read time-outs of the AWS SDKs, which begin at 30 s: clients hear of an error.
-    public static let forwardPatience: Nanoseconds = .milliseconds(5_000)
+    /// It is shorter than the intent timeout, because the waiting transaction holds intents too.
+    static let conflictTimeout: Nanoseconds = .milliseconds(1_000)
+    /// How long a transaction tries to check whether another request used its token.
+    static let tokenTimeout: Nanoseconds = .milliseconds(500)
+    /// How long a forwarded request may take.
+    ///
+    /// It fails sooner if the target is lost or stops acknowledging heartbeats, and a leader that
+    /// cannot commit steps down much earlier. Together with `requestTimeout` it stays below the
+    /// shortest read timeout of the AWS SDKs, 30 s, so clients receive an error.
+    public static let forwardTimeout: Nanoseconds = .milliseconds(5_000)
     /// How long a write waits for the global indexes in immediate mode, failovers included.
     static let indexBarrierTimeout: Nanoseconds = .seconds(3)
     /// How long a change of a table waits for its completion in immediate mode.
@@ -55,39 +57,39 @@ public enum NodeLimits {
     static let deliveryTimeout: Nanoseconds = .seconds(8)
     /// How often one turn alternates between flushing replicas and releasing held responses.
     static let immediateRoundsMax = 8
-    /// How long another region may take to say whether it has a table, before another of its nodes
-    /// is asked.
-    static let inquiryPatience: Nanoseconds = .milliseconds(1_500)
-    /// Messages kept for groups that are about to be known here, and bytes of each.
-    static let earlyMax = 8_192
+    /// How long to wait for another region's check of a table name before retrying.
+    static let nameCheckTimeout: Nanoseconds = .milliseconds(1_500)
+    /// The number of Raft messages buffered for unknown groups, each at most `earlyBytesMax` long.
+    static let earlyMessagesMax = 8_192
     static let earlyBytesMax = 1_024
     /// Bytes of a snapshot chunk.
     public static let snapshotChunkBytes = 256 << 10
-    /// Of one for a replica that moves: no request waits long for it to be read or taken in.
+    /// The size of a snapshot chunk for a replica move, small enough not to delay requests.
     static let moveChunkBytes = 32 << 10
     /// Snapshot streams that one node sends at once.
     static let snapshotStreamsMax = 4
-    /// Batches of other regions that wait for a leader: bytes in all, and how long.
+    /// The total bytes of replication batches that may wait for a leader.
     static let heldBatchesBytes = 16 << 20
-    static let heldBatchPatience: Nanoseconds = .milliseconds(2_000)
-    /// Batches of other regions that wait for write capacity: in all, and for one partition, which
-    /// is the window of two senders.
-    static let pacedBytes = 64 << 20
-    static let pacedBytesOfPartition = 8 << 20
-    static let pacedBatchesOfPartition = 1_024
-    /// Changes that the leader of a catalog makes by itself while so many wait.
+    static let heldBatchTimeout: Nanoseconds = .milliseconds(2_000)
+    /// The total bytes of replication batches that may wait for write capacity.
+    ///
+    /// The per-partition limits equal the windows of two senders.
+    static let throttledBytes = 64 << 20
+    static let throttledBytesPerPartition = 8 << 20
+    static let throttledBatchesPerPartition = 1_024
+    /// The number of pending catalog proposals at which the leader skips its internal changes.
     static let catalogChangesMax = 64
-    /// Conflicts that one answer about a partition's ledger holds.
+    /// The maximum number of conflicts in one response about a partition's ledger.
     public static let conflictsMax = 500
 }
 
 extension NodeTiming {
-    /// Between two rounds of a catalog leader over tables that are not yet what they should be.
+    /// The interval at which the catalog leader reconciles tables.
     static let reconcile: Nanoseconds = .milliseconds(100)
-    /// Between two rounds of every leader over its group's members and tombstones.
+    /// The interval at which leaders reconcile their members and sweep tombstones.
     static let reconcileMembers: Nanoseconds = .milliseconds(500)
     /// How long a node must have had no work before it slows its heartbeats and rounds.
     static let idleDelay: Nanoseconds = .seconds(2)
-    /// How long a node must have been up before it leads again what it is preferred for.
+    /// How long a node must be up before it gets its preferred leaderships back.
     static let returnDelay: Nanoseconds = .seconds(5)
 }

@@ -12,37 +12,37 @@ extension Node {
     ///
     /// With `hasEffects`, effects are waiting for the end of another turn.
     mutating func planTick(now: Instant, hasEffects: Bool) -> Instant {
-        if !self.turn.schedule.flushed.isEmpty { self.rhythm.noteActivity(now: now) }
-        guard !self.rhythm.isTickImminent(now: now) else { return self.rhythm.nextTick }
+        if !self.turn.schedule.flushed.isEmpty { self.timers.recordActivity(now: now) }
+        guard !self.timers.isTickImminent(now: now) else { return self.timers.nextTick }
         if hasEffects || self.needsEveryTick(now: now) {
-            self.rhythm.requestTick(after: now)
-        } else if !self.turn.schedule.restless.isEmpty || self.features.hasStrongTables {
-            self.rhythm.requestTick(every: 2, after: now)
+            self.timers.requestTick(after: now)
+        } else if !self.turn.schedule.ticking.isEmpty || self.features.hasStrongTables {
+            self.timers.requestTick(every: 2, after: now)
         }
         if self.requests.calls.count > 0 || !self.requests.awaiting.isEmpty {
-            self.rhythm.noteActivity(now: now)
+            self.timers.recordActivity(now: now)
         }
-        self.rhythm.requestPeriodicTick(now: now)
+        self.timers.requestPeriodicTick(now: now)
         if let loss = self.turn.peers.liveness.nextLoss {
-            self.rhythm.requestTick(after: max(now, loss))
+            self.timers.requestTick(after: max(now, loss))
         }
-        return self.rhythm.nextTick
+        return self.timers.nextTick
     }
 
     private mutating func needsEveryTick(now: Instant) -> Bool {
-        if self.turn.schedule.hasWork || self.catalogJumped { return true }
+        if self.turn.schedule.hasWork || self.catalogWasReplaced { return true }
         if self.requests.needsEveryTick || self.staleReads.lookups.count > 0 { return true }
-        if !self.exchanged.isEmpty || self.rhythm.isEager(now: now) { return true }
-        if !self.catalog.roster.isAtRest || self.heat.surveys.current != nil { return true }
-        if !self.triggers.readers.isEmpty || self.gate.isThrottling { return true }
+        if !self.exchanged.isEmpty || self.timers.isEager(now: now) { return true }
+        if !self.catalog.nodeList.isBalanced || self.autoSplit.sizeScanner.current != nil { return true }
+        if !self.triggers.readers.isEmpty || self.admission.isThrottling { return true }
         return !self.settings.replicationDelay.isNone
-            || self.relief.covers(self.settings.id, now: now)
+            || self.drain.isDraining(self.settings.id, now: now)
     }
 
     /// Whether the control plane, TTL, triggers or backups have timers that need every round.
     mutating func needsRounds() -> Bool {
         if self.identity == nil || !self.isReady || !self.keys.isIdle { return true }
-        if self.features.hasBackups || self.rounds.hasTimers { return true }
+        if self.features.hasBackups || self.reconciler.hasTimers { return true }
         if !self.catalog.sealedTables.isEmpty || !self.catalog.unsettled.isEmpty { return true }
         for position in self.catalog.tables.indices
         where self.catalog.tables[position].options.timeToLive != nil

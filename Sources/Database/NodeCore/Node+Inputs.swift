@@ -5,132 +5,132 @@ import Primitives
 import Raft
 import RaftGroups
 
-/// What a node takes in: events of its host, messages of other nodes, and the passing of time.
+/// The node's inputs: host events, peer messages and ticks.
 extension Node {
     /// Dispatches one event to the component that it concerns.
     mutating func dispatch(_ event: Event) {
         switch event {
         case .tick, .message, .probe: break
-        default: self.rhythm.noteActivity(now: self.turn.now)
+        default: self.timers.recordActivity(now: self.turn.now)
         }
         switch event {
-        case .operation(let operation, let origin): self.begin(operation, origin)
+        case .operation(let operation, let origin): self.handleOperation(operation, from: origin)
         case .staleRead(let operation, let id, let effect, let filter):
             self.staleReads.requests[id] = .init(effect: effect, filter: filter)
-            self.begin(operation, .client(id))
+            self.handleOperation(operation, from: .client(id))
         case .message(let message, let sender):
-            if self.outbox.lists(sender) { self.receive(message, from: sender) }
+            if self.outbox.isMember(sender) { self.receive(message, from: sender) }
         case .connected(let node):
-            guard self.outbox.lists(node) else { return }
+            guard self.outbox.isMember(node) else { return }
             self.turn.peers.connected(to: node)
-            self.streamOpened(node)
-        case .heard(let node):
-            guard self.outbox.lists(node) else { return }
-            self.turn.peers.liveness.heard(node)
+            self.handleConnectionOpened(node)
+        case .inboundConnected(let node):
+            guard self.outbox.isMember(node) else { return }
+            self.turn.peers.liveness.inboundConnected(node)
             self.failCalls(to: node)
-            self.streamOpened(node)
-        case .disconnected(let node): if self.outbox.lists(node) { self.streamClosed(node) }
-        case .layout(let layout): self.take(layout)
-        case .settings(let settings): self.take(settings)
+            self.handleConnectionOpened(node)
+        case .disconnected(let node): if self.outbox.isMember(node) { self.handleConnectionClosed(node) }
+        case .layout(let layout): self.applyLayout(layout)
+        case .settings(let settings): self.applySettings(settings)
         case .tick: self.tick()
-        case .exactClock(let zero): self.turn.clocks.hybrid.setExact(zero: zero, now: self.turn.now)
+        case .exactClock(let zero): self.turn.clocks.hybrid.setUnskewedOrigin(zero, now: self.turn.now)
         case .probe(let node, let id):
             self.outbox.send(.probe(id: id, sentAt: self.turn.now), to: node)
         case .pauseReplication(let regions):
             self.turn.peers.pausedRegions = regions
-            self.groups.followPauses(&self.turn)
+            self.groups.applyReplicationPauses(&self.turn)
         case .pauseTables(let pauses):
             self.turn.peers.pausedTables = pauses
-            self.groups.followPauses(&self.turn)
+            self.groups.applyReplicationPauses(&self.turn)
         case .pauseFeeds(let pauses):
             self.turn.pauses = pauses
-            for case let group? in self.groups.partitions { group.followFeedPauses(&self.turn) }
+            for case let group? in self.groups.partitions { group.applyFeedPauses(&self.turn) }
             self.triggers.step(self.catalog, self.groups, &self.turn, &self.outbox)
         case .deliver(let number, let selection): self.deliver(selection, as: number)
-        case .duplicateDeliveries(let rules): self.triggers.replace(rules)
-        case .deny(let tables): self.rounds.deny(tables)
-        case .keys(let book): self.keys.take(book)
+        case .duplicateDeliveries(let rules): self.triggers.setDuplicateRules(rules)
+        case .deny(let tables): self.reconciler.deny(tables)
+        case .keys(let book): self.keys.update(book)
         case .outdatedNode(let name): self.features.outdatedNode = name
-        case .relieve(let node, let until): self.relief.begin(of: node, until: until)
-        case .answered(let call, let answer):
-            self.triggers.answered(
+        case .drain(let node, let until): self.drain.begin(of: node, until: until)
+        case .functionReturned(let call, let response):
+            self.triggers.handleResponse(
                 call,
-                answer,
+                response,
                 self.catalog,
                 self.groups,
                 &self.turn,
                 &self.outbox
             )
-        case .reshape(let reshaping): self.begin(reshaping, .hand)
-        case .survey(let partition): self.heat.survey(self.groups[partition: partition])
+        case .reshape(let reshaping): self.proposeRepartition(reshaping, cause: .hand)
+        case .findSplitPoint(let partition): self.autoSplit.requestSizeScan(self.groups[partition: partition])
         case .startedTogether:
-            self.turn.peers.liveness.forgoQuiet()
+            self.turn.peers.liveness.skipQuietPeriod()
             for case let group? in self.groups.slots where group.campaignsFirst {
                 group.campaign(&self.turn)
-                self.settle(group)
+                self.finishStep(of: group)
             }
         case .rollShards(let shards): self.groups.rollShards(shards, &self.turn)
-        case .archive(let event): ArchiveDesk.take(event, self.catalog, self.groups, &self.turn)
+        case .archive(let event): ArchiveController.handle(event, self.catalog, self.groups, &self.turn)
         }
     }
 
     mutating func receive(_ message: Message, from sender: NodeID) {
-        if !message.isBackground { self.rhythm.noteActivity(now: self.turn.now) }
+        if !message.isBackground { self.timers.recordActivity(now: self.turn.now) }
         switch message {
-        case .greeting(let sentAt, let boot):
-            self.greeted(by: sender, boot: boot)
-            self.outbox.send(.greetingAcknowledged(sentAt: sentAt), to: sender)
-        case .greetingAcknowledged(let sentAt): self.acknowledged(by: sender, sentAt: sentAt)
+        case .heartbeat(let sentAt, let boot):
+            self.handleHeartbeat(from: sender, boot: boot)
+            self.outbox.send(.heartbeatResponse(sentAt: sentAt), to: sender)
+        case .heartbeatResponse(let sentAt): self.handleHeartbeatResponse(from: sender, sentAt: sentAt)
         case .raft(let group, let from, let to, let raft):
             self.receiveRaft(group, from: from, to: to, raft)
-        case .join(let boot): self.nodeAsksToJoin(sender, boot: boot)
-        case .welcome(let incarnation, let boot): self.welcomed(incarnation, boot: boot)
+        case .join(let boot): self.handleJoinRequest(from: sender, boot: boot)
+        case .joinResponse(let incarnation, let boot): self.handleJoinResponse(incarnation: incarnation, boot: boot)
         case .snapshotChunk(let chunk): self.receive(chunk)
         case .snapshotReceived(let group, let from, let stream, let sequence):
-            self.snapshotChunkReceived(group, from, stream, sequence)
+            self.handleSnapshotAck(group, from: from, stream: stream, sequence: sequence)
         case .operation:
             preconditionFailure("hosts decode operations and pass them as events")
-        case .operationAnswer(let number, let answer):
-            guard let call = self.requests.takeCall(number, answeredBy: sender) else { return }
-            self.answered(call, answer)
-        case .ask(let call, let request):
-            self.take(request, askedBy: sender, call)
+        case .operationResponse(let number, let response):
+            guard let call = self.requests.removeCall(number, sentTo: sender) else { return }
+            self.handleForwardedResponse(call, response)
+        case .statementRequest(let call, let request):
+            self.handleStatementRequest(request, from: sender, call: call)
         case .work(let call, let partition, let work):
             self.receive(work, partition, .peer(sender, call: call))
         case .workDone(let number, let result):
-            guard let call = self.requests.takeCall(number, answeredBy: sender) else { return }
-            self.workDone(call, result)
+            guard let call = self.requests.removeCall(number, sentTo: sender) else { return }
+            self.handleWorkResult(call, result)
         case .catalogFence(let call):
-            self.fence(for: sender, call)
+            self.handleCatalogFence(from: sender, call: call)
         case .catalogFenced(let number, let index):
-            guard let call = self.requests.takeCall(number, answeredBy: sender) else { return }
-            self.fenced(call, index)
+            guard let call = self.requests.removeCall(number, sentTo: sender) else { return }
+            self.handleFenceResponse(call, index: index)
         case .partitionReady(let table, let partition):
-            self.partitionIsReady(table, partition)
+            self.handlePartitionReady(table, partition)
         case .partitionReport(let table, let report):
-            self.take(report, of: table)
+            self.handleReport(report, of: table)
         case .partitionLost(let table, let partition):
             guard self.catalog.table(table) != nil else { return }
-            self.rounds.heardLost(partition, of: table, by: sender)
-        case .partitionEnded(let partition): self.partitionEnded(partition)
+            self.reconciler.recordLost(partition, of: table, by: sender)
+        case .partitionEnded(let partition): self.handlePartitionEnded(partition)
         case .moveReport(let partition, let since, let isDone):
             guard let move = self.catalog.moves[partition], move.since == since else { return }
-            self.moving.rounds.heard(of: move, isDone: isDone, now: self.turn.now)
-        case .lineage(let report): self.take(report)
-        case .heat(let report): self.heat.policy.take(report, from: sender, now: self.turn.now)
-        case .capacity(let news): self.take(news, from: sender)
-        case .quorum(let post): self.receive(post)
-        case .survive(let partition, let log): self.askToSurvive(partition, log: log)
+            self.rebalancer.rounds.recordProgress(of: move, isDone: isDone, now: self.turn.now)
+        case .lineage(let report): self.handleLineageReport(report)
+        case .partitionLoad(let report): self.autoSplit.policy.record(report, from: sender, now: self.turn.now)
+        case .capacity(let update): self.handleCapacityUpdate(update, from: sender)
+        case .quorum(let envelope): self.receive(envelope)
+        case .survive(let partition, let log): self.proposeSurvivor(partition, log: log)
         case .replicate(let batch): self.receive(batch)
-        case .replicated(let answer): self.receive(answer)
+        case .replicated(let response): self.receive(response)
         case .globalTable(let notice): self.receive(notice)
-        case .globalTableAnswer(let answer): self.receive(answer)
+        case .globalTableResponse(let response): self.receive(response)
         case .probe(let id, let sentAt):
-            let answer = Message.probeAnswer(id: id, sentAt: sentAt, arrivedAt: self.turn.now)
-            self.outbox.send(answer, to: sender)
+            let response = Message.probeResponse(id: id, sentAt: sentAt, arrivedAt: self.turn.now)
+            self.outbox.send(response, to: sender)
         case .probeLoad, .clockReading, .trace:
             break
-        case .probeAnswer(let id, let sentAt, let arrivedAt):
+        case .probeResponse(let id, let sentAt, let arrivedAt):
             self.outbox.add(
                 .probed(
                     sender,
@@ -143,111 +143,112 @@ extension Node {
         }
     }
 
-    private mutating func take(_ report: LineageReport) {
+    private mutating func handleLineageReport(_ report: LineageReport) {
         let (now, wall) = (self.turn.now, self.turn.wall)
         guard self.catalogLeader == self.settings.id,
-            let command = self.successions.take(report, self.catalog, now: now, wall: wall)
+            let command = self.repartitions.handleReport(report, self.catalog, now: now, wall: wall)
         else { return }
         self.proposeToCatalog(.lineage(command), .internalChange)
     }
 
-    private mutating func acknowledged(by sender: NodeID, sentAt: Instant) {
+    private mutating func handleHeartbeatResponse(from sender: NodeID, sentAt: Instant) {
         let now = self.turn.now
-        self.turn.peers.liveness.acknowledged(by: sender, sentAt: sentAt, now: now)
+        self.turn.peers.liveness.recordHeartbeatResponse(from: sender, sentAt: sentAt, now: now)
         // With a slow round trip, the lease could lapse between an idle node's heartbeats.
-        if now.since(sentAt) > NodeTiming.heartbeat { self.rhythm.noteActivity(now: now) }
+        if now.since(sentAt) > NodeTiming.heartbeat { self.timers.recordActivity(now: now) }
     }
 
-    private mutating func greeted(by sender: NodeID, boot: UInt64) {
-        switch self.turn.peers.liveness.greeted(by: sender, boot: boot, now: self.turn.now) {
+    private mutating func handleHeartbeat(from sender: NodeID, boot: UInt64) {
+        switch self.turn.peers.liveness.recordHeartbeat(from: sender, boot: boot, now: self.turn.now) {
         case .none: break
         case .restarted:
-            self.nodeRestarted(sender)
-            // It may have been lost since its stream was opened, and leaders sent nothing.
-            self.nodeReturned(sender)
-        case .returned: self.nodeReturned(sender)
+            self.handleNodeRestarted(sender)
+            // The node may have been declared lost after it connected, so leaders sent it nothing.
+            self.handleNodeReturned(sender)
+        case .returned: self.handleNodeReturned(sender)
         }
     }
 
-    /// One way or the other: messages or their answers were lost with the former stream.
-    private mutating func streamOpened(_ node: NodeID) {
+    /// Handles a new connection in either direction; messages on the previous one may be lost.
+    private mutating func handleConnectionOpened(_ node: NodeID) {
         let region = self.settings.layout.member(node).region
-        // Chunks were lost with the former stream: the receiver has given the snapshot up.
+        // Chunks were lost with the previous connection, so the receiver has abandoned the
+        // snapshot.
         for stream in self.outgoingSnapshots.ids(where: { $0.peer.node == node }) {
             self.endSnapshot(stream, succeeded: false)
         }
         for case let group? in self.groups.slots {
             guard region == self.settings.region else {
-                (group as? PartitionReplica)?.linkReset(to: region, &self.turn)
+                (group as? PartitionReplica)?.handleLinkReset(to: region, &self.turn)
                 continue
             }
-            group.senderReset(node, &self.turn)
-            if group.streamReset(node, &self.turn) { self.settle(group) }
+            group.abandonSnapshot(from: node, &self.turn)
+            if group.handleConnectionReset(node, &self.turn) { self.finishStep(of: group) }
         }
     }
 
-    mutating func streamClosed(_ node: NodeID) {
+    mutating func handleConnectionClosed(_ node: NodeID) {
         self.turn.peers.disconnected(from: node, now: self.turn.now)
         self.failCalls(to: node)
         let region = self.settings.layout.member(node).region
         guard region != self.settings.region else { return }
-        // Changes that were on their way to a leader there may be lost with it.
-        for case let group? in self.groups.partitions where group.ships(to: node) {
-            group.linkReset(to: region, &self.turn)
+        // Batches in flight to a leader on that node may be lost.
+        for case let group? in self.groups.partitions where group.replicates(to: node) {
+            group.handleLinkReset(to: region, &self.turn)
         }
     }
 
     /// Runs timers and periodic work; `planTick` must request a tick for each step that has any.
     mutating func tick() {
-        self.rhythm.tick(now: self.turn.now)
-        if self.turn.peers.liveness.unheardCount(now: self.turn.now) > 0 {
-            self.rhythm.noteActivity(now: self.turn.now)
+        self.timers.tick(now: self.turn.now)
+        if self.turn.peers.liveness.unresponsiveCount(now: self.turn.now) > 0 {
+            self.timers.recordActivity(now: self.turn.now)
         }
-        if self.rhythm.takeHeartbeat(now: self.turn.now) {
-            // Isolated, it asks for answers and claims nothing.
+        if self.timers.claimDueHeartbeat(now: self.turn.now) {
+            // An isolated node still requests responses, but no lease.
             let isIsolated = self.turn.peers.liveness.isIsolated(now: self.turn.now)
-            if isIsolated { self.turn.peers.liveness.greetedWithoutClaim(now: self.turn.now) }
+            if isIsolated { self.turn.peers.liveness.recordLeaselessHeartbeat(now: self.turn.now) }
             let boot = isIsolated ? 0 : self.boot
             for peer in self.turn.peers.liveness.peers {
-                self.outbox.send(.greeting(sentAt: self.turn.now, boot: boot), to: peer.node)
+                self.outbox.send(.heartbeat(sentAt: self.turn.now, boot: boot), to: peer.node)
             }
         }
         for node in self.turn.peers.liveness.newlyLost(now: self.turn.now) {
-            self.nodeLost(node)
+            self.handleNodeLost(node)
         }
         self.tickGroups()
-        if self.relief.covers(self.settings.id, now: self.turn.now) { self.handOverAll() }
+        if self.drain.isDraining(self.settings.id, now: self.turn.now) { self.transferAllLeaderships() }
         self.retryParked()
         self.retryCoordinators()
         if self.staleReads.lookups.count > 0 { self.retryLookups() }
-        if !self.exchanged.isEmpty, !self.rhythm.isEager(now: self.turn.now) {
-            self.exchanged = EagerExchange()
+        if !self.exchanged.isEmpty, !self.timers.isEager(now: self.turn.now) {
+            self.exchanged = EagerTableSync()
         }
         self.recordTokens()
         self.expireCalls()
         self.expireSnapshots()
-        self.tendMoves()
+        self.advanceMoves()
         self.retryHeldBatches()
-        self.releasePacedBatches()
-        if self.gate.isThrottling { self.shareCapacity() }
+        self.releaseThrottledBatches()
+        if self.admission.isThrottling { self.sendCapacityUpdates() }
         self.tickFeeds()
-        self.triggers.tick(self.rhythm, self.catalog, self.groups, &self.turn, &self.outbox)
+        self.triggers.tick(self.timers, self.catalog, self.groups, &self.turn, &self.outbox)
         self.sweepExpired()
-        self.tickHeat()
-        if self.rhythm.isDue(every: Rhythm.round) {
-            if self.identity == nil { self.askToJoin() }
+        self.tickAutoSplit()
+        if self.timers.isDue(every: NodeTimers.round) {
+            if self.identity == nil { self.sendJoinRequests() }
             self.reconcile()
-            if self.rhythm.isDue(every: Rhythm.longRound) {
+            if self.timers.isDue(every: NodeTimers.longRound) {
                 self.reconcileMembers()
                 self.sweepTombstones()
                 for case let group? in self.groups.slots {
-                    (group as? PartitionReplica)?.resumeHandover(&self.turn)
-                    group.tendLog(&self.turn)
+                    (group as? PartitionReplica)?.resumeTransfer(&self.turn)
+                    group.scheduleCompaction(&self.turn)
                 }
-                self.tendTransactions()
+                self.recoverTransactions()
             }
-            self.catalogAdvanced()
-            self.rhythm.needsRounds = self.needsRounds()
+            self.resumeFencedRequests()
+            self.timers.needsRounds = self.needsRounds()
         }
     }
 }
@@ -256,15 +257,15 @@ extension Message {
     /// Whether idle nodes exchange this message too; it creates no work for later ticks.
     fileprivate var isBackground: Bool {
         switch self {
-        case .greeting, .greetingAcknowledged, .clockReading, .probe, .probeAnswer: true
+        case .heartbeat, .heartbeatResponse, .clockReading, .probe, .probeResponse: true
         default: false
         }
     }
 }
 
-extension Requests {
-    /// What was asked of `node` under a number; nil when nothing was, or nobody waits any more.
-    fileprivate mutating func takeCall(_ number: UInt64, answeredBy node: NodeID) -> Call? {
+extension InFlightRequests {
+    /// Removes and returns a call to `node`, or returns nil if it is unknown or has expired.
+    fileprivate mutating func removeCall(_ number: UInt64, sentTo node: NodeID) -> PeerCall? {
         guard self.calls[number]?.node == node else { return nil }
         return self.calls.remove(number)
     }

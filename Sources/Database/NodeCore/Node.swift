@@ -9,52 +9,53 @@ import Throttling
 
 /// One node of the cluster: a pure state machine over a ``NodeStorage``.
 ///
-/// The same inputs give the same effects on any host. It routes operations to partitions, hosts a
-/// Raft replica of the region's catalog and of each partition placed on it, ships committed changes
-/// to other regions, and applies theirs. See ``Effect`` for the contract of a turn.
+/// The same inputs produce the same effects on any host. The node routes operations to partitions,
+/// hosts Raft replicas of the region's catalog and of its assigned partitions, sends committed
+/// changes to other regions, and applies theirs. See ``Effect`` for the contract of a turn.
 ///
-/// Nobody is to copy it. It is not `~Copyable` all the same, as its ``NodeLoop`` is: the compiler
-/// would follow each of its many fields through every method, for three minutes of each build.
+/// Never copy a node. Unlike ``NodeLoop`` it is not `~Copyable`, because tracking its many fields
+/// through every method would add three minutes to each build.
 public struct Node {
     public internal(set) var settings: NodeSettings
     /// This node's incarnation; nil while a node that lost its disk waits for a new one.
     var identity: ReplicaID?
-    /// Tells this start of the process from others.
+    /// Identifies this run of the process.
     let boot: UInt64
-    /// What the replicas here share: disk, clocks, peers and chance.
+    /// The context that all local replicas share: storage, clocks, peers and randomness.
     var turn: Turn
     var groups = GroupTable()
     var outbox = Outbox()
     var catalog: Catalog
-    /// What comes next of its tables, while this node leads it.
-    var rounds: CatalogRounds
-    /// And of its nodes.
-    var moving = MoveDesk()
-    /// And of splits and merges.
-    var successions: LineageRounds
+    /// Drives tables toward their desired state while this node leads the catalog.
+    var reconciler: CatalogReconciler
+    /// Moves replicas between the region's nodes.
+    var rebalancer = RebalanceController()
+    /// Drives splits and merges while this node leads the catalog.
+    var repartitions: RepartitionReconciler
 
-    var requests: Requests
+    var requests: InFlightRequests
     var staleReads = StaleReads()
-    var exchanged = EagerExchange()
+    var exchanged = EagerTableSync()
     var outgoingSnapshots: SlotTable<OutgoingSnapshot>
-    var triggers: TriggerDesk
-    var gate: Gate
-    var strong = StrongDesk()
-    var dissolves = DissolveDesk()
-    var heat = HeatDesk()
-    var rhythm: Rhythm
-    var relief = Relief()
-    var keys = KeyWatch()
-    /// What was said in groups that this copy of the catalog does not name yet.
-    var early: [EarlyMessage] = []
-    /// The catalog was replaced by a snapshot, and the partitions here do not know it yet.
-    var catalogJumped = false
-    public internal(set) var features = Features()
+    var triggers: TriggerController
+    var admission: AdmissionController
+    var strong = StrongRequestController()
+    var dissolves = DissolveController()
+    var autoSplit = AutoSplitController()
+    var timers: NodeTimers
+    var drain = LeadershipDrain()
+    var keys = KMSKeyMonitor()
+    /// Buffered Raft messages for groups that the local catalog does not list yet.
+    var earlyMessages: [EarlyMessage] = []
+    /// Whether a snapshot replaced the catalog and the local partitions are not yet updated.
+    var catalogWasReplaced = false
+    public internal(set) var features = UsedFeatures()
     /// Groups that this turn has erased; until it is committed the store still shows them.
     var erased: [PartitionID] = []
 
-    /// Restores the node from what it has stored; where that is nothing, incarnation 1 starts a new
-    /// region.
+    /// Restores the node from storage.
+    ///
+    /// With empty storage, incarnation 1 bootstraps a new region.
     public init(settings: NodeSettings, storage: NodeStorage, now: Instant) throws(StoreError) {
         self.settings = settings
         self.turn = Turn(
@@ -67,50 +68,50 @@ public struct Node {
                 bug: settings.bug
             ),
             HybridClock(
-                mode: settings.stampsAreHybrid ? .hybrid : .wall,
+                mode: settings.usesHybridClock ? .hybrid : .wall,
                 region: settings.region,
-                exactZero: settings.exactClockZero,
+                unskewedOrigin: settings.exactClockZero,
                 bug: settings.bug
             ),
             SplitMix64(seed: settings.seed)
         )
         var numbers = SplitMix64(seed: ~settings.seed)
-        self.requests = Requests(firstGeneration: UInt32(truncatingIfNeeded: numbers.next()))
+        self.requests = InFlightRequests(firstGeneration: UInt32(truncatingIfNeeded: numbers.next()))
         self.outgoingSnapshots = SlotTable(
             firstGeneration: UInt32(truncatingIfNeeded: numbers.next())
         )
-        self.rhythm = Rhythm(lead: numbers.below(NodeTiming.tick), now: now)
-        self.triggers = TriggerDesk(
+        self.timers = NodeTimers(lead: numbers.below(NodeTiming.tick), now: now)
+        self.triggers = TriggerController(
             region: settings.regionName,
             recordsDeliveries: settings.recordsApplies
         )
-        self.gate = Gate(settings, now: now)
+        self.admission = AdmissionController(settings, now: now)
         self.boot = max(1, now.nanoseconds)
         self.catalog = Self.emptyCatalog(settings)
-        self.rounds = CatalogRounds(
+        self.reconciler = CatalogReconciler(
             region: settings.region,
             former: settings.layout.former,
             delay: settings.controlPlaneDelay,
             streamsKeptFor: settings.shards.keptFor
         )
-        self.rounds.time = settings.time
-        self.outbox.follow(settings.layout)
-        self.successions = LineageRounds(conflictsKeptFor: settings.shards.keptFor)
+        self.reconciler.time = settings.time
+        self.outbox.updateMembers(settings.layout)
+        self.repartitions = RepartitionReconciler(conflictsKeptFor: settings.shards.keptFor)
         if settings.incarnation > 0 {
             self.identity = ReplicaID(node: settings.id, incarnation: settings.incarnation)
             try self.restoreGroups()
         }
-        for table in self.catalog.tables + self.catalog.sealedTables { self.features.note(table) }
-        self.followRoster()
+        for table in self.catalog.tables + self.catalog.sealedTables { self.features.recordUse(table) }
+        self.updateStableMembers()
     }
 
-    /// A store that can no longer be read; the host stops the node.
+    /// A fatal storage error, on which the host stops the node.
     public var storeFailure: StoreError? { self.turn.failure }
 
-    /// What an exact clock shows when the monotonic one stands at zero, as the host last told it.
-    public var exactClockZero: UInt64? { self.turn.clocks.hybrid.exactZero }
+    /// The exact clock's time at monotonic time zero, as last reported by the host.
+    public var exactClockZero: UInt64? { self.turn.clocks.hybrid.unskewedOrigin }
 
-    /// Takes in one event; see ``Effect`` for what the host does with the effects.
+    /// Processes one event; see ``Effect`` for what the host does with the effects.
     public mutating func step(
         _ event: Event,
         now: Instant,
@@ -118,72 +119,71 @@ public struct Node {
         into effects: inout [Effect]
     ) {
         self.turn.begin(now: now, wall: wall)
-        self.rounds.begin(now: now, wall: wall)
+        self.reconciler.setTime(now: now, wall: wall)
         self.outbox.begin(&effects)
-        if self.catalogJumped { self.followCatalog() }
+        if self.catalogWasReplaced { self.reconcileAfterCatalogSnapshot() }
         self.dispatch(event)
         self.outbox.end(&effects)
     }
 
-    /// Ends a loop turn: sends what collected, and puts all that must be durable into the store's
-    /// pending batch.
+    /// Ends a turn: queues the batched messages and adds all durable state to the store's batch.
     public mutating func endTurn(now: Instant, wall: WallTime, into effects: inout [Effect]) {
         self.turn.begin(now: now, wall: wall)
-        self.rounds.begin(now: now, wall: wall)
+        self.reconciler.setTime(now: now, wall: wall)
         self.outbox.begin(&effects)
         if self.settings.isImmediate || self.requests.hasHeldResponses { self.flushAndRelease() }
         // Flushing can apply entries of single-replica groups, which can give others an input.
         while let group = self.turn.schedule.next() { self.flush(group) }
-        if self.gate.usage.isBehind(catalogVersion: self.catalog.version) {
-            self.gate.usage.follow(self.catalog)
+        if self.admission.usage.isBehind(catalogVersion: self.catalog.version) {
+            self.admission.usage.resolveNames(self.catalog)
         }
-        if self.gate.capacity.isPressing { self.shareCapacity() }
+        if self.admission.capacity.hasUrgentUpdate { self.sendCapacityUpdates() }
         self.outbox.end(&effects)
     }
 
-    /// After the commit: strong reads that waited for the store to show it.
-    mutating func readFenced(now: Instant, into effects: inout [Effect]) {
+    /// Serves the strongly consistent reads that waited for the turn's commit.
+    mutating func serveFencedReads(now: Instant, into effects: inout [Effect]) {
         self.turn.begin(now: now, wall: self.turn.wall)
         self.outbox.begin(&effects)
-        for conclusion in self.strong.takeFencedReads() { self.conclude(conclusion, nil) }
+        for action in self.strong.takeFencedReads() { self.performStrongAction(action, nil) }
         self.outbox.end(&effects)
     }
 
-    mutating func shareCapacity() {
-        self.gate.capacity.share(keeper: self.catalogLeader, self.catalog, self.turn, &self.outbox)
+    mutating func sendCapacityUpdates() {
+        self.admission.capacity.sendUpdates(owner: self.catalogLeader, self.catalog, self.turn, &self.outbox)
     }
 
-    mutating func take(_ news: CapacityNews, from sender: NodeID) {
-        let (keeper, now) = (self.catalogLeader, self.turn.now)
-        self.gate.capacity.take(news, from: sender, keeper: keeper, self.catalog, now: now)
+    mutating func handleCapacityUpdate(_ update: CapacityUpdate, from sender: NodeID) {
+        let (owner, now) = (self.catalogLeader, self.turn.now)
+        self.admission.capacity.receive(update, from: sender, owner: owner, self.catalog, now: now)
     }
 
-    /// Takes over the settings that can change while it runs.
-    mutating func take(_ later: NodeSettings) {
-        self.settings.partitionsPerTable = later.partitionsPerTable
-        self.settings.leadersAnswerReads = later.leadersAnswerReads
-        self.settings.isImmediate = later.isImmediate
-        self.settings.controlPlaneDelay = later.controlPlaneDelay
-        self.settings.replicationDelay = later.replicationDelay
-        self.settings.expiryPeriod = later.expiryPeriod
-        self.settings.shards = later.shards
-        self.settings.splits = later.splits
-        self.settings.capacity = later.capacity
-        self.gate.capacity.follow(later.capacity)
-        self.settings.streamBytesMax = later.streamBytesMax
-        self.settings.time = later.time
-        self.rounds.time = later.time
-        self.rounds.delay = later.controlPlaneDelay
-        self.rounds.streamsKeptFor = later.shards.keptFor
-        self.successions.conflictsKeptFor = later.shards.keptFor
-        self.turn.settings.replicationDelay = later.replicationDelay
-        self.turn.settings.expiryPeriod = later.expiryPeriod
-        // Each replica's share of the bytes is worked out again and again.
-        self.turn.settings.shards.ageMax = later.shards.ageMax
-        self.turn.settings.shards.keptFor = later.shards.keptFor
+    /// Applies the settings that can change at run time.
+    mutating func applySettings(_ updated: NodeSettings) {
+        self.settings.partitionsPerTable = updated.partitionsPerTable
+        self.settings.readsFromLeader = updated.readsFromLeader
+        self.settings.isImmediate = updated.isImmediate
+        self.settings.controlPlaneDelay = updated.controlPlaneDelay
+        self.settings.replicationDelay = updated.replicationDelay
+        self.settings.expiryPeriod = updated.expiryPeriod
+        self.settings.shards = updated.shards
+        self.settings.splits = updated.splits
+        self.settings.capacity = updated.capacity
+        self.admission.capacity.setScale(updated.capacity)
+        self.settings.streamBytesMax = updated.streamBytesMax
+        self.settings.time = updated.time
+        self.reconciler.time = updated.time
+        self.reconciler.delay = updated.controlPlaneDelay
+        self.reconciler.streamsKeptFor = updated.shards.keptFor
+        self.repartitions.conflictsKeptFor = updated.shards.keptFor
+        self.turn.settings.replicationDelay = updated.replicationDelay
+        self.turn.settings.expiryPeriod = updated.expiryPeriod
+        // The byte limit is omitted because each replica's share is recomputed periodically.
+        self.turn.settings.shards.ageMax = updated.shards.ageMax
+        self.turn.settings.shards.keptFor = updated.shards.keptFor
     }
 
-    /// The turn's pending batch is durable: what was applied in it can be read from the store.
+    /// Notifies the node that the turn's batch is durable and visible in the store.
     public mutating func turnCommitted() {
         self.turn.schedule.committed()
         if !self.erased.isEmpty { self.erased = [] }
@@ -194,7 +194,7 @@ public struct Node {
 extension GroupSettings {
     init(_ settings: NodeSettings) {
         self.init(region: settings.region)
-        self.stampsAreHybrid = settings.stampsAreHybrid
+        self.usesHybridClock = settings.usesHybridClock
         self.logRetained = settings.logRetained
         self.unarchivedBytesMax = settings.unarchivedBytesMax
         self.indexBackfillRecords = settings.indexBackfillRecords

@@ -1,70 +1,72 @@
 public import Primitives
 import RaftGroups
 
-/// A node and the turn of its host's loop: the one shape that every host gives its loop.
+/// Drives a node through the turns of its host's event loop.
 ///
-/// A turn is: ``take(_:now:wall:)`` for every event that is ready, ``endTurn(now:wall:)``, one
-/// commit of the store by the host, then ``committed(now:into:)`` and the effects, in order. When
-/// the commit fails the host calls ``commitFailed()``: the turn is stalled, nothing is taken in and
-/// nothing leaves until a later commit succeeds. See ``Effect`` for why.
+/// In each turn, the host calls ``offer(_:now:wall:)`` for every ready event, calls
+/// ``endTurn(now:wall:)``, commits the store, calls ``committed(now:into:)``, and performs the
+/// effects in order. If the commit fails, it calls ``commitFailed()``. The turn then stalls: no
+/// request enters and no effect leaves until a later commit succeeds. See ``Effect``.
 public struct NodeLoop: ~Copyable {
     public var node: Node
-    /// What the turn wants done, in order.
+    /// The turn's effects, in order.
     private var effects: [Effect] = []
-    /// A turn waits for its commit.
+    /// Whether a turn is waiting for its failed commit to be retried.
     public private(set) var isStalled = false
-    /// What happened during the stall and comes no second time: streams that opened or broke, the
-    /// last of each node, how calls and writes of blocks ended, and later layouts and settings.
-    private var missed: [Event] = []
+    /// Events that arrived during a stall and will not be repeated.
+    ///
+    /// They include each peer's latest connection change, the results of invocations and archive
+    /// writes, and new layouts and settings.
+    private var deferredEvents: [Event] = []
 
     public init(_ node: consuming Node) { self.node = node }
 
-    /// Asks the node where it lies.
+    /// Borrows the node in place.
     ///
-    /// A class that holds the loop would copy the whole node for each call of `loop.node`.
+    /// A class that holds the loop would copy the whole node on each access to `loop.node`.
     @inline(never)
-    public borrowing func ask<Value>(_ question: (borrowing Node) -> Value) -> Value {
-        question(self.node)
+    public borrowing func withNode<Value>(_ query: (borrowing Node) -> Value) -> Value {
+        query(self.node)
     }
 
     /// Passes one event to the node.
     ///
-    /// - Returns: false when a stalled turn keeps events out: nothing can be promised. Clients are
-    ///   to be told so; everything else comes again by itself.
+    /// - Returns: False if the turn is stalled and the event was dropped. The host must fail a
+    ///   dropped client request; other events are retried by their senders.
     public mutating func offer(_ event: Event, now: Instant, wall: WallTime) -> Bool {
         if self.isStalled {
             switch event {
-            // These take nothing from the disk, and do not come again.
+            // These events need no disk access and will not be repeated.
             case .pauseReplication, .pauseTables, .deny, .keys, .exactClock, .duplicateDeliveries:
                 break
             case .pauseFeeds:
-                self.missed.removeAll { if case .pauseFeeds = $0 { true } else { false } }
-                self.missed.append(event)
+                self.deferredEvents.removeAll { if case .pauseFeeds = $0 { true } else { false } }
+                self.deferredEvents.append(event)
                 return true
             case .connected(let node), .disconnected(let node):
-                self.missed.removeAll { $0.streamEnd == node }
-                self.missed.append(event)
+                self.deferredEvents.removeAll { $0.connectionPeer == node }
+                self.deferredEvents.append(event)
                 return true
-            case .heard(let node):
-                self.missed.removeAll { $0.isHeard(node) }
-                self.missed.append(event)
+            case .inboundConnected(let node):
+                self.deferredEvents.removeAll { $0.isInboundConnection(from: node) }
+                self.deferredEvents.append(event)
                 return true
-            case .answered, .layout, .settings, .archive(.written):
-                self.missed.append(event)
+            case .functionReturned, .layout, .settings, .archive(.written):
+                self.deferredEvents.append(event)
                 return true
             default: return false
             }
-        } else if !self.missed.isEmpty {
-            for event in self.missed {
+        } else if !self.deferredEvents.isEmpty {
+            for event in self.deferredEvents {
                 self.node.step(event, now: now, wall: wall, into: &self.effects)
             }
-            self.missed.removeAll()
+            self.deferredEvents.removeAll()
         }
         self.node.step(event, now: now, wall: wall, into: &self.effects)
         return true
     }
 
-    /// Adds what the host itself has to say in this turn, behind what is there.
+    /// Appends an effect of the host's own to the turn.
     public mutating func add(_ effect: Effect) { self.effects.append(effect) }
 
     /// Ends the turn; the host commits the store's pending batch next, unless the turn is stalled.
@@ -73,16 +75,15 @@ public struct NodeLoop: ~Copyable {
         self.node.endTurn(now: now, wall: wall, into: &self.effects)
     }
 
-    /// The turn's batch is as durable as it will be: hands over what is to be done now.
+    /// Releases the turn's effects after a successful commit.
     ///
-    /// - Parameters:
-    ///   - now: after the commit, which may have outlasted leases.
-    ///   - performed: empty; what it held room for is used for the next turn.
+    /// Read `now` after the commit, which may have outlasted leases. `performed` must be empty; its
+    /// capacity is reused for the next turn.
     public mutating func committed(now: Instant, into performed: inout [Effect]) {
         self.isStalled = false
         self.node.turnCommitted()
-        if self.node.strong.hasFencedReads { self.node.readFenced(now: now, into: &self.effects) }
-        if self.node.triggers.hasCalls { self.withdrawCalls(now: now) }
+        if self.node.strong.hasFencedReads { self.node.serveFencedReads(now: now, into: &self.effects) }
+        if self.node.triggers.hasCalls { self.cancelUnleasedInvocations(now: now) }
         swap(&self.effects, &performed)
         self.effects.clear()
     }
@@ -95,54 +96,55 @@ public struct NodeLoop: ~Copyable {
         self.node.planTick(now: now, hasEffects: !self.effects.isEmpty)
     }
 
-    /// How far the replicas here are with an archive; nil when it is of no table known here.
+    /// Returns the local progress of an archive, or nil if its table is unknown.
     public func report(onArchive id: UInt64) -> ArchiveReport? {
-        ArchiveDesk.report(on: id, self.node.catalog, self.node.groups)
+        ArchiveController.report(on: id, self.node.catalog, self.node.groups)
     }
 
-    /// Whether a call may begin now: its partition has no other leader, who would have told newer
-    /// changes meanwhile.
+    /// Returns whether a function invocation may start.
+    ///
+    /// It may not if the partition could have a new leader, which may have delivered newer changes.
     public func mayBegin(call: UInt64, now: Instant) -> Bool {
         self.node.triggers.mayBegin(call, self.node.groups, self.node.turn.peers, now: now)
     }
 
-    private mutating func withdrawCalls(now: Instant) {
+    private mutating func cancelUnleasedInvocations(now: Instant) {
         let bug = self.node.settings.bug
         guard bug != .callWithoutLease, bug != .callAfterStall else { return }
-        for place in self.effects.indices.reversed() {
-            guard case .call(let call) = self.effects[place],
+        for index in self.effects.indices.reversed() {
+            guard case .invokeFunction(let call) = self.effects[index],
                 !self.mayBegin(call: call.id, now: now)
             else { continue }
-            self.node.triggers.withdraw(call.id)
-            self.effects.remove(at: place)
+            self.node.triggers.cancelCall(call.id)
+            self.effects.remove(at: index)
         }
     }
 
-    /// The disk did not take the turn, which is kept to be committed later.
+    /// Stalls the turn after a failed commit, keeping it for a retry.
     ///
-    /// - Returns: the clients that were about to be answered; they are told of an error now.
+    /// - Returns: The clients whose responses were dropped; the host sends them an error.
     public mutating func commitFailed() -> [RequestID] {
         self.isStalled = true
-        var refused: [RequestID] = []
+        var rejected: [RequestID] = []
         self.effects.removeAll { effect in
-            guard case .answer(.client(let id), _) = effect else { return false }
-            refused.append(id)
+            guard case .respond(.client(let id), _) = effect else { return false }
+            rejected.append(id)
             return true
         }
-        return refused
+        return rejected
     }
 
-    /// Goes on with another node, as one that was given a new incarnation does.
+    /// Replaces the node, for example after it received a new incarnation.
     public mutating func replace(_ node: consuming Node) { self.node = node }
 }
 
 extension Event {
-    fileprivate func isHeard(_ node: NodeID) -> Bool {
-        if case .heard(node) = self { true } else { false }
+    fileprivate func isInboundConnection(from node: NodeID) -> Bool {
+        if case .inboundConnected(node) = self { true } else { false }
     }
 
-    /// The node to which a stream opened or broke.
-    fileprivate var streamEnd: NodeID? {
+    /// The peer whose outbound connection opened or closed.
+    fileprivate var connectionPeer: NodeID? {
         switch self {
         case .connected(let node), .disconnected(let node): node
         default: nil

@@ -4,67 +4,67 @@ public import Placement
 public import Primitives
 import RaftGroups
 
-/// What one node is told at its start.
+/// The configuration of one node.
 public struct NodeSettings: Sendable {
     public var id: NodeID
-    /// The incarnation that the data directory carries; zero for one that came back empty and has
-    /// to ask its region for a new one.
+    /// The data directory's incarnation, or zero if the disk was lost and the node must request
+    /// one.
     public var incarnation: UInt32
     public var layout: ClusterLayout
     public var replicationFactor: Int
-    /// Of tables that are made here; each keeps its own.
+    /// The initial partition count of new tables.
     public var partitionsPerTable: Int
-    public var stampsAreHybrid: Bool
+    public var usesHybridClock: Bool
     /// Seeds the node's generators (election stagger, choice of peers).
     public var seed: UInt64
     /// Whether every version that a partition applies leaves an ``ApplyRecord``.
     public var recordsApplies = false
     /// Whether every deletion by a sweep leaves a ``SweepRecord``.
     public var recordsSweeps = false
-    /// Whether who waits for a log entry leaves ``WaitRecord``s.
+    /// Whether requests that wait for a log entry produce ``WaitRecord``s.
     public var recordsWaits = false
     /// Entries kept in a log for followers that lag a little.
     public var logRetained = GroupLimits.logRetained
-    /// Bytes of log that a partition keeps for a vault that does not take them.
+    /// The bytes of log that a partition retains while the backup store is unavailable.
     public var unarchivedBytesMax = GroupLimits.unarchivedBytesMax
-    /// Bytes of a part of a snapshot.
+    /// The size of a snapshot chunk.
     public var snapshotChunkBytes = NodeLimits.snapshotChunkBytes
-    /// What one node sends at most to fill replicas that move, while it has clients.
+    /// The rate limit for copying to moving replicas while the node has clients.
     public var moveBytesPerSecond = 4 << 20
     /// Bytes that the items of one partition key and their local entries may take.
     public var collectionBytesMax = ItemLimits.collectionBytesMax
-    /// Whether eventually consistent reads are answered by leaders alone, as strong ones are.
-    public var leadersAnswerReads = false
+    /// Whether only leaders serve eventually consistent reads.
+    public var readsFromLeader = false
     /// Whether the node runs in immediate mode: a change of a table responds when it is complete,
     /// and every read in the region, of an index too, observes the writes acknowledged there.
     public var isImmediate = false
-    /// How long tables and indexes stay in states that pass.
+    /// How long tables and indexes stay in transitional states.
     public var controlPlaneDelay: Nanoseconds = 0
-    /// Bytes of changes that all partitions together have on their way to one region.
+    /// The limit on replication bytes in flight to one region, across all partitions.
     public var shippedBytesMax = GroupLimits.shippedBytesMax
     /// How long changes wait before they are sent to other regions.
     public var replicationDelay = ReplicationDelay.none
-    /// How much faster the rules of hours and days run; expiry and shards come scaled.
+    /// The speed-up of long timeouts; `expiryPeriod` and `shards` are already scaled.
     public var time = TimeScale.real
     /// How often each partition looks for expired items.
     public var expiryPeriod: Nanoseconds = .seconds(60)
-    /// When a stream's shards give way to others, and are forgotten.
+    /// The limits for rolling over and trimming stream shards.
     public var shards = Partition.ShardLimits()
-    /// When partitions split and merge by themselves; nil for never.
+    /// The thresholds for automatic splits and merges, or nil to disable them.
     public var splits: SplitLimits?
-    /// At which part of the service's limits requests are throttled; nil for never.
+    /// The fraction of DynamoDB's limits at which requests are throttled, or nil for no throttling.
     public var capacity: CapacityScale?
-    /// There is a Kinesis that tables may be exported to.
+    /// Whether a Kinesis endpoint is available as a streaming destination.
     public var hasKinesis = false
-    /// What the streams of all replicas here may take, in bytes: each has an equal share.
+    /// The bytes that streams may use on this node, shared equally among its replicas.
     public var streamBytesMax: UInt64 = 256 << 20
     /// Records that one part of an index's backfill reads.
     public var indexBackfillRecords = GroupLimits.indexBackfillRecords
     /// See ``HybridClock/exactZero``.
     public var exactClockZero: UInt64?
-    /// Records, tombstones included, with which a page ends.
+    /// The maximum number of records that one page reads, including tombstones.
     public var pageRecords = GroupLimits.pageRecords
-    /// A mistake to be found; only simulations set it.
+    /// The injected bug; only simulations set it.
     public var bug: Bug?
 
     public init(
@@ -73,7 +73,7 @@ public struct NodeSettings: Sendable {
         layout: ClusterLayout,
         replicationFactor: Int,
         partitionsPerTable: Int,
-        stampsAreHybrid: Bool,
+        usesHybridClock: Bool,
         seed: UInt64
     ) {
         self.id = id
@@ -81,7 +81,7 @@ public struct NodeSettings: Sendable {
         self.layout = layout
         self.replicationFactor = replicationFactor
         self.partitionsPerTable = partitionsPerTable
-        self.stampsAreHybrid = stampsAreHybrid
+        self.usesHybridClock = usesHybridClock
         self.seed = seed
     }
 

@@ -1,22 +1,22 @@
 import Placement
 import Primitives
 
-/// What the host is to do once the turn is durable, in order.
+/// The effects that the host performs, in order, once the turn is durable.
 struct Outbox {
     private var effects: [Effect] = []
-    /// By node: it is in the layout, and not gone.
+    /// Whether each node is a current cluster member, indexed by node.
     private var isListed: [Bool] = []
 
-    mutating func follow(_ layout: ClusterLayout) {
-        self.isListed = layout.members.map { $0.standing != .gone }
+    mutating func updateMembers(_ layout: ClusterLayout) {
+        self.isListed = layout.members.map { $0.state != .gone }
     }
 
-    /// Whether this node speaks with another at all.
-    func lists(_ node: NodeID) -> Bool {
+    /// Returns whether a node is a cluster member with which messages are exchanged.
+    func isMember(_ node: NodeID) -> Bool {
         Int(node.index) < self.isListed.count && self.isListed[Int(node.index)]
     }
 
-    /// Goes on behind what the host has collected since its last commit.
+    /// Takes over the effects collected since the last commit, in order to append to them.
     mutating func begin(_ effects: inout [Effect]) {
         precondition(self.effects.isEmpty, "one event at a time")
         swap(&self.effects, &effects)
@@ -27,11 +27,11 @@ struct Outbox {
     mutating func add(_ effect: Effect) { self.effects.append(effect) }
 
     mutating func send(_ message: Message, to node: NodeID) {
-        guard self.lists(node) else { return }
+        guard self.isMember(node) else { return }
         self.effects.append(.send(message, to: node))
     }
 
-    mutating func answer(_ origin: Origin, _ answer: Answer) {
-        self.effects.append(.answer(origin, answer))
+    mutating func respond(to origin: Origin, with response: OperationOutcome) {
+        self.effects.append(.respond(origin, response))
     }
 }

@@ -1,51 +1,51 @@
 import PartitionStore
 import Primitives
 
-/// What the vault has of one partition's log.
+/// One partition's log files in the backup store.
 ///
-/// Files of successive leaders overlap, the last block of any may be torn, and between two there
-/// may be a gap. Whoever has an entry has the same one.
+/// Files from successive leaders may overlap or leave gaps, and any file's last block may be torn.
+/// All copies of an entry are identical.
 struct ArchivedLog {
     struct File {
         var name: ArchiveFile
         var bytes: Int
-        /// Of its last block that is whole.
+        /// The header of the file's last complete block.
         var end: ArchiveBlock.Header
 
-        /// Nil for one without any.
-        init?(_ name: ArchiveFile, bytes: Int, _ vault: any Vault) throws(ArchiveError) {
+        /// Reads the last header, or returns nil if the file has no complete block.
+        init?(_ name: ArchiveFile, bytes: Int, _ backupStore: any BackupStore) throws(ArchiveError) {
             self.name = name
             self.bytes = bytes
             var tail = ByteReader(
-                try vault.read(name, max(0, bytes - ArchiveBlock.tailBytes)..<bytes)
+                try backupStore.read(name, max(0, bytes - ArchiveBlock.tailBytes)..<bytes)
             )
             if let length = try? Int(tail.u32()), length <= bytes,
-                let last = try Self.head(at: bytes - length, of: name, bytes, vault),
+                let last = try Self.readHeader(at: bytes - length, of: name, bytes, backupStore),
                 last.whole == length
             {
                 self.end = last.header
                 return
             }
             var (offset, end) = (0, ArchiveBlock.Header?.none)
-            while let next = try Self.head(at: offset, of: name, bytes, vault) {
+            while let next = try Self.readHeader(at: offset, of: name, bytes, backupStore) {
                 (offset, end) = (offset + next.whole, next.header)
             }
             guard let end else { return nil }
             self.end = end
         }
 
-        /// Of the block at a place; nil unless all of it lies in the file.
-        static func head(
+        /// Reads the header and length of the block at an offset; nil unless the block is complete.
+        static func readHeader(
             at offset: Int,
             of name: ArchiveFile,
             _ bytes: Int,
-            _ vault: any Vault
+            _ backupStore: any BackupStore
         ) throws(ArchiveError) -> (header: ArchiveBlock.Header, whole: Int)? {
-            let lead = try vault.read(name, offset..<offset + ArchiveBlock.leadBytes)
-            guard let (head, whole) = ArchiveBlock.lengths(lead), offset + whole <= bytes,
-                let header = ArchiveBlock.header(try vault.read(name, offset..<offset + head))
+            let lead = try backupStore.read(name, offset..<offset + ArchiveBlock.leadBytes)
+            guard let (head, blockLength) = ArchiveBlock.lengths(lead), offset + blockLength <= bytes,
+                let header = ArchiveBlock.header(try backupStore.read(name, offset..<offset + head))
             else { return nil }
-            return (header, whole)
+            return (header, blockLength)
         }
     }
 
@@ -53,21 +53,21 @@ struct ArchivedLog {
     /// At least one, in the order of their names.
     var files: [File]
 
-    /// What all its blocks say alike: keys, parents, and where its archive began.
-    var facts: ArchiveBlock.Header { self.files[0].end }
+    /// A header for the fields that all blocks share: key range, parents and archive start.
+    var commonHeader: ArchiveBlock.Header { self.files[0].end }
 
-    /// Those that have the entry behind one, the one that goes furthest first.
+    /// Returns the files that contain the entry after `index`, furthest-reaching first.
     private func files(after index: UInt64) -> [File] {
         self.files.filter { $0.name.after <= index && index < $0.end.last }
             .sorted { ($1.end.last, $1.name) < ($0.end.last, $0.name) }
     }
 
-    /// The files that lead on from an entry without a gap, as far as a moment needs them.
-    func chain(after index: UInt64, until moment: WallTime) -> [File] {
-        // In one pass: five weeks are a thousand files, which each of their copies goes along.
+    /// Returns a gapless sequence of files from `index` up to a restore time.
+    func chain(after index: UInt64, until restoreTime: WallTime) -> [File] {
+        // Use one pass: five weeks produce a thousand files, and every snapshot traverses them.
         var chain: [File] = []
         var rest = self.files[...]
-        while chain.last.map({ $0.end.watermark < moment }) ?? true {
+        while chain.last.map({ $0.end.watermark < restoreTime }) ?? true {
             let position = chain.last?.end.last ?? index
             var furthest: File?
             while let file = rest.first, file.name.after <= position {
@@ -80,24 +80,24 @@ struct ArchivedLog {
         return chain
     }
 
-    /// Visits the changes behind an entry, until all that count at a moment were among them or the
+    /// Visits the changes after `index` until the watermark reaches the restore time or the
     /// partition closes.
     func read(
         after index: UInt64,
-        until moment: WallTime,
-        _ vault: any Vault,
+        until restoreTime: WallTime,
+        _ backupStore: any BackupStore,
         _ visit: (ArchivedChange) -> Void
     ) throws(ArchiveError) {
         var position = index
         while true {
             let before = position
-            // Where one has rotted another leader's may have the same entries.
+            // If one file is corrupt, another leader's file may have the same entries.
             for file in self.files(after: position) where position == before {
-                if try self.read(file, &position, until: moment, vault, visit) { return }
+                if try self.read(file, &position, until: restoreTime, backupStore, visit) { return }
             }
             guard position > before else {
                 let name = self.files(after: position).first?.name.text ?? "the log"
-                throw .damaged("\(name) fails its checksum after entry \(position)")
+                throw .corrupt("\(name) fails its checksum after entry \(position)")
             }
         }
     }
@@ -106,24 +106,24 @@ struct ArchivedLog {
     private func read(
         _ file: File,
         _ position: inout UInt64,
-        until moment: WallTime,
-        _ vault: any Vault,
+        until restoreTime: WallTime,
+        _ backupStore: any BackupStore,
         _ visit: (ArchivedChange) -> Void
     ) throws(ArchiveError) -> Bool {
         var offset = 0
-        while let (header, whole) = try File.head(at: offset, of: file.name, file.bytes, vault) {
-            defer { offset += whole }
+        while let (header, blockLength) = try File.readHeader(at: offset, of: file.name, file.bytes, backupStore) {
+            defer { offset += blockLength }
             guard header.last > position else { continue }
             guard header.after <= position,
-                let block = ArchiveBlock(try vault.read(file.name, offset..<offset + whole))
+                let block = ArchiveBlock(try backupStore.read(file.name, offset..<offset + blockLength))
             else { return false }
             do throws(StoreError) {
-                try block.changes(after: position, visit)
+                try block.forEachChange(after: position, visit)
             } catch {
                 throw ArchiveError(error)
             }
             position = header.last
-            if header.watermark >= moment || header.isClosing { return true }
+            if header.watermark >= restoreTime || header.isClosing { return true }
         }
         return false
     }

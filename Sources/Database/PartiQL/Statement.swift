@@ -1,13 +1,13 @@
 public import DataModel
 
-/// A statement, understood and checked against everything that can be known without its table.
+/// A parsed PartiQL statement that has passed all checks that need no table.
 public enum Statement: Equatable, Sendable {
-    case select(Selection)
-    case insert(Insertion)
-    case update(Change)
-    case delete(Change)
+    case select(SelectStatement)
+    case insert(InsertStatement)
+    case update(UpdateOrDeleteStatement)
+    case delete(UpdateOrDeleteStatement)
     /// `EXISTS(SELECT …)`: a condition of a transaction.
-    case exists(Selection)
+    case exists(SelectStatement)
 
     public var table: String {
         switch self {
@@ -20,23 +20,23 @@ public enum Statement: Equatable, Sendable {
     public var isRead: Bool { if case .select = self { true } else { false } }
 }
 
-/// What a SELECT reads.
-public struct Source: Equatable, Sendable {
+/// The table or index that a SELECT reads.
+public struct SelectSource: Equatable, Sendable {
     public var table: String
     public var index: String?
 }
 
-public struct Selection: Equatable, Sendable {
-    public var source: Source
+public struct SelectStatement: Equatable, Sendable {
+    public var source: SelectSource
     /// A projection expression; nil for `*`.
-    public var list: Clause?
+    public var list: TranslatedClause?
     /// The attributes that the list's paths begin with, in its order.
     public var attributes: [[UInt8]] = []
-    public var condition: Condition?
+    public var condition: WhereCondition?
     public var order: [OrderTerm] = []
-    /// Why it is refused unless its index is one that no statement can read: the service tells that
+    /// An error to report after the index is checked, because DynamoDB reports an unreadable index
     /// first.
-    public var refusal: StatementError?
+    public var deferredError: StatementError?
 
 }
 
@@ -46,37 +46,37 @@ public struct OrderTerm: Equatable, Sendable {
     public var isDescending: Bool
 }
 
-public struct Insertion: Equatable, Sendable {
+public struct InsertStatement: Equatable, Sendable {
     public var table: String
     public var item: Item
 }
 
 /// An UPDATE or DELETE.
-public struct Change: Equatable, Sendable {
+public struct UpdateOrDeleteStatement: Equatable, Sendable {
     public var table: String
     /// An update expression; nil for a DELETE.
-    public var update: Clause?
+    public var update: TranslatedClause?
     /// The attributes that the update's paths begin with.
     public var targets: [[UInt8]] = []
-    public var condition: Condition?
+    public var condition: WhereCondition?
     public var returning: Returning?
 
 }
 
 /// A `WHERE`.
-public struct Condition: Equatable, Sendable {
+public struct WhereCondition: Equatable, Sendable {
     /// A condition expression.
-    public var clause: Clause
-    /// What it says of attributes that may be keys.
-    public var logic: KeyLogic
+    public var clause: TranslatedClause
+    /// The condition's predicates on possible key attributes.
+    public var logic: KeyPredicate
 }
 
-/// A clause as DynamoDB's own expressions have it, with what its placeholders stand for.
-public struct Clause: Equatable, Sendable {
+/// A PartiQL clause translated to a DynamoDB expression, with its placeholders' names and values.
+public struct TranslatedClause: Equatable, Sendable {
     public private(set) var text: [UInt8] = []
     public private(set) var names: [[UInt8]] = []
     public private(set) var values: [AttributeValue] = []
-    /// Tells its placeholders from those of a statement's other clauses: `#w0`, `:w0`.
+    /// The letter that makes this clause's placeholders unique in the statement: `#w0`, `:w0`.
     public let letter: Character
 
     public init(_ letter: Character) { self.letter = letter }

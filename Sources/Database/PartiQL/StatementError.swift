@@ -1,19 +1,19 @@
-/// Why a statement was refused, in the words of DynamoDB's `ValidationException`.
+/// An invalid statement, with the message of DynamoDB's `ValidationException`.
 public struct StatementError: Error, Equatable, Sendable {
     public var message: String
-    /// The bytes that are at fault, as far as that is known; the message may not tell them.
-    public var place: Range<Int>?
+    /// The offending byte range, if known, which the message may not include.
+    public var span: Range<Int>?
     /// A key is compared with a value of another type.
-    public var isOfKeyType = false
+    public var isKeyTypeMismatch = false
 
-    public init(_ message: String, at place: Range<Int>? = nil) {
+    public init(_ message: String, at span: Range<Int>? = nil) {
         self.message = message
-        self.place = place
+        self.span = span
     }
 
-    /// A text that is no statement; the service says nothing more of what it cannot cut into words.
-    static func malformed(_ detail: String, at place: Range<Int>?) -> StatementError {
-        StatementError("Statement wasn't well formed, can't be processed: " + detail, at: place)
+    /// Returns a syntax error; DynamoDB gives no detail for a lexical error.
+    static func malformed(_ detail: String, at span: Range<Int>?) -> StatementError {
+        StatementError("Statement wasn't well formed, can't be processed: " + detail, at: span)
     }
 
     static let wrongParameterCount = StatementError(
@@ -21,8 +21,8 @@ public struct StatementError: Error, Equatable, Sendable {
     )
 }
 
-/// A place in a text, as people and messages name it: all three count characters, from 1 on.
-public struct TextPlace: Equatable, Sendable {
+/// A one-based line and column and a length, counted in characters.
+public struct StatementSourceLocation: Equatable, Sendable {
     public var line = 1
     public var column = 1
     public var length: Int
@@ -47,6 +47,6 @@ public struct TextPlace: Equatable, Sendable {
         self.length = text[bytes].reduce(0) { $0 + ($1 & 0xC0 == 0x80 ? 0 : 1) }
     }
 
-    /// As the service appends it: ` at 1:8:16`.
+    /// The position as DynamoDB appends it to messages: ` at 1:8:16`.
     var suffix: String { " at \(self.line):\(self.column):\(self.length)" }
 }

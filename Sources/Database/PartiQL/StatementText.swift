@@ -1,20 +1,21 @@
-/// Several statements in one text, as files and people write them.
+/// Splits a script into statements.
 public enum StatementText {
-    /// One of them, as far as it goes.
-    public struct Piece: Equatable, Sendable {
+    /// The extent of one statement, which may be unfinished.
+    public struct Extent: Equatable, Sendable {
         /// Without its semicolon.
         public var range: Range<Int>
         /// A semicolon ends it; else the text does.
         public var isEnded: Bool
         /// The quote that is still to be closed.
         public var openQuote: UInt8?
-        /// Brackets that are.
+        /// The number of unclosed brackets.
         public var openBrackets = 0
     }
 
     private static let quotes = Array("'\"`".utf8)
 
-    /// Where the next statement begins, behind blanks and comments; nil where nothing else is left.
+    /// Returns the start of the next statement after whitespace and comments, or nil if there is
+    /// none.
     public static func start(in text: [UInt8], from offset: Int) -> Int? {
         var offset = offset
         while offset < text.count {
@@ -31,10 +32,10 @@ public enum StatementText {
         return nil
     }
 
-    /// The statement that begins at an offset.
+    /// Returns the extent of the statement at an offset.
     ///
-    /// It is found by quotes and comments alone, so that one that is no statement is found as well.
-    public static func piece(of text: [UInt8], from start: Int) -> Piece {
+    /// It tracks only quotes and comments, so it also delimits invalid statements.
+    public static func extent(of text: [UInt8], from start: Int) -> Extent {
         var offset = start
         var brackets = 0
         while offset < text.count {
@@ -45,20 +46,20 @@ public enum StatementText {
             let byte = text[offset]
             if "([{".utf8.contains(byte) { brackets += 1 }
             if ")]}".utf8.contains(byte) { brackets -= 1 }
-            if byte == UInt8(ascii: ";") { return Piece(range: start..<offset, isEnded: true) }
+            if byte == UInt8(ascii: ";") { return Extent(range: start..<offset, isEnded: true) }
             offset += 1
             guard self.quotes.contains(byte) else { continue }
             guard let end = text[offset...].firstIndex(of: byte) else {
-                return Piece(range: start..<text.count, isEnded: false, openQuote: byte)
+                return Extent(range: start..<text.count, isEnded: false, openQuote: byte)
             }
             offset = end + 1
         }
-        return Piece(range: start..<text.count, isEnded: false, openBrackets: max(0, brackets))
+        return Extent(range: start..<text.count, isEnded: false, openBrackets: max(0, brackets))
     }
 
-    /// Behind `-- …` and its line, or `/* … */`; nil where no comment begins.
+    /// Returns the end of the comment at an offset, or nil if none starts there.
     ///
-    /// It is beyond the text for one that is not closed.
+    /// The end of an unclosed block comment is past the end of the text.
     private static func endOfComment(in text: [UInt8], from start: Int) -> Int? {
         guard start + 1 < text.count else { return nil }
         switch (text[start], text[start + 1]) {
@@ -88,7 +89,7 @@ public enum StatementText {
         let bytes = Array(name.utf8)
         let isWord =
             bytes.first.map { !(0x30...0x39).contains($0) } == true
-            && bytes.allSatisfy(Lexer.isWord) && Words.kind(of: bytes[...]) == nil
+            && bytes.allSatisfy(Lexer.isWord) && PartiQLKeywords.kind(of: bytes[...]) == nil
         return isWord
             ? name
             : "\""

@@ -2,70 +2,69 @@ public import DataModel
 public import GlobalReplication
 public import Primitives
 
-/// What one replica did with one version of an item: a line of a history's apply log.
+/// One replica's decision on one item version, as a line of a history's apply log.
 ///
-/// Kept only for partitions that were told to record. What a version was compared against is
-/// looked up where it is applied, so that a leader's wrong decision shows at every replica. Changes
-/// that a leader found superseded by what their own writer had seen are in no log, and so in no
-/// record.
+/// Only partitions with recording enabled keep these. Each replica looks up the previous version
+/// itself, so a leader's wrong decision shows on all of them. Causally superseded changes never
+/// enter the Raft log and have no record.
 public struct ApplyRecord: Equatable, Sendable {
     public enum Decision: UInt8, Sendable {
         /// Stored.
         case applied
-        /// Refused: a version with a greater stamp stays.
+        /// Rejected because the stored version has a greater timestamp.
         case older
-        /// Refused: it is the version that is stored.
+        /// Rejected because this version is already stored.
         case same
     }
 
     public var partition: PartitionID
     public var table: String
-    /// Tells the table from others of its name.
+    /// Distinguishes tables of the same name.
     public var tableID: TableID
-    /// The partition that had the key when the table was placed.
+    /// The partition that held the key when the table was created.
     ///
-    /// Histories name it, whatever became of it: a key has one line of partitions, and they have
-    /// one log between them.
-    public var founder: PartitionID
-    /// Of the Raft entry that brought it, counted along that line.
+    /// Histories use this ID across splits and merges, and treat the logs of a key's successive
+    /// partitions as one.
+    public var initialPartition: PartitionID
+    /// The index of the Raft entry in that combined log.
     public var index: UInt64
     /// The item's encoded key.
     public var key: [UInt8]
-    /// The version's string attribute `w`, by which workloads tell writes apart.
+    /// The string attribute `w`, with which workloads identify writes.
     public var write: [UInt8]?
     public var isDelete: Bool
-    public var stamp: Stamp
+    public var timestamp: HybridTimestamp
     public var decision: Decision
-    /// The stamp of the version that was there before, a tombstone's too.
-    public var against: Stamp?
-    /// See ``ItemRecord/hash``; zero for a version that was refused.
+    /// The timestamp of the previous version or tombstone.
+    public var previousTimestamp: HybridTimestamp?
+    /// The version's ``ItemRecord/hash``, or zero if it was rejected.
     public var hash: UInt64 = 0
 }
 
-/// Makes a partition's ``ApplyRecord``s, and watches that no version replaces a newer one.
+/// Produces a partition's ``ApplyRecord``s and checks that no version replaces a newer one.
 struct ApplyRecorder: Sendable {
-    let founders: ClosedRange<PartitionID>
-    /// Hybrid stamps of a partition's own writes rise along its log.
+    let initialPartitions: ClosedRange<PartitionID>
+    /// Whether timestamps are hybrid, so that those of local writes must increase along the log.
     let isHybrid: Bool
-    private var newest = Stamp.zero
+    private var newest = HybridTimestamp.zero
     private(set) var records: [ApplyRecord] = []
-    private(set) var broken: [String] = []
-    /// What was applied in this turn, which the store does not show yet; nil where nothing is left.
-    private var turn: [ItemKey: Stamp?] = [:]
+    private(set) var violations: [String] = []
+    /// The timestamps applied in this turn and not yet visible in the store; nil for a removal.
+    private var uncommitted: [ItemKey: HybridTimestamp?] = [:]
 
-    init(founders: ClosedRange<PartitionID>, isHybrid: Bool, newest: Stamp) {
-        self.founders = founders
+    init(initialPartitions: ClosedRange<PartitionID>, isHybrid: Bool, newest: HybridTimestamp) {
+        self.initialPartitions = initialPartitions
         self.isHybrid = isHybrid
         self.newest = newest
     }
 
-    private func founder(of key: [UInt8]) -> PartitionID {
-        let (first, last) = (self.founders.lowerBound.number, self.founders.upperBound.number)
-        let place = ItemKey(trusted: key).token.multipliedFullWidth(by: last - first + 1).high
-        return PartitionID(first + place)
+    private func initialPartition(of key: [UInt8]) -> PartitionID {
+        let (first, last) = (self.initialPartitions.lowerBound.number, self.initialPartitions.upperBound.number)
+        let offset = ItemKey(trusted: key).token.multipliedFullWidth(by: last - first + 1).high
+        return PartitionID(first + offset)
     }
 
-    mutating func turnCommitted() { self.turn.removeAll(keepingCapacity: true) }
+    mutating func turnCommitted() { self.uncommitted.removeAll(keepingCapacity: true) }
 
     mutating func takeRecords() -> [ApplyRecord] { exchange(&self.records, with: []) }
 
@@ -76,115 +75,116 @@ struct ApplyRecorder: Sendable {
         _ store: any Store
     ) {
         switch command {
-        case .write(let write): self.apply(write, partition, at: index, store)
+        case .write(let write): self.recordWrite(write, partition, at: index, store)
         case .transaction(let command):
-            for write in command.writes { self.apply(write, partition, at: index, store) }
+            for write in command.writes { self.recordWrite(write, partition, at: index, store) }
             for conflict in command.conflicts {
-                // One that came in between was there, and is replaced by what is written here.
+                // If the transaction won, the loser was already applied and is replaced by this
+                // write.
                 let isWon = command.writes.contains {
-                    $0.key.bytes == conflict.key && $0.record.stamp == conflict.winner
+                    $0.key.bytes == conflict.key && $0.record.timestamp == conflict.winner
                 }
-                if !isWon { self.refuse(conflict, partition, index) }
+                if !isWon { self.recordRejection(conflict, in: partition, at: index) }
             }
         case .remoteBatch(let batch) where batch.source == partition.region:
-            // Loaded: no client has written them.
-            for winner in batch.winners { self.turn[winner.key] = winner.record.stamp }
+            // These items come from a bulk load, not from client writes.
+            for winner in batch.winners { self.uncommitted[winner.key] = winner.record.timestamp }
         case .remoteBatch(let batch):
             for winner in batch.winners {
-                self.apply(winner.key, winner.record, false, partition, index, store)
+                self.recordVersion(winner.key, winner.record, isRemoval: false, in: partition, at: index, store)
             }
             for conflict in batch.conflicts {
                 let isWon = batch.winners.contains {
-                    $0.key.bytes == conflict.key && $0.record.stamp == conflict.winner
+                    $0.key.bytes == conflict.key && $0.record.timestamp == conflict.winner
                 }
-                if !isWon { self.refuse(conflict, partition, index) }
+                if !isWon { self.recordRejection(conflict, in: partition, at: index) }
             }
         case .tombstonesCollected(let keys):
-            for key in keys { self.turn[key] = .some(nil) }
+            for key in keys { self.uncommitted[key] = .some(nil) }
         case .localLoss(let conflict):
-            self.refuse(conflict, partition, index)
+            self.recordRejection(conflict, in: partition, at: index)
         case .inherited(let command):
             self.newest = max(self.newest, partition.newest)
-            for entry in command.entries { self.turn[entry.key] = .some(entry.record?.stamp) }
-        case .handover, .cursorMoved, .tombstonesKept, .indexStarted, .indexMoved, .indexDropped,
+            for entry in command.entries { self.uncommitted[entry.key] = .some(entry.record?.timestamp) }
+        case .transfer, .cursorMoved, .tombstonesKept, .indexStarted, .indexMoved, .indexDropped,
             .indexBatch, .streamChanged, .readerMoved, .readerGone, .archive, .sharedLog:
             break
         }
     }
 
-    private mutating func apply(
+    private mutating func recordWrite(
         _ write: WriteCommand,
         _ partition: Partition,
         at index: UInt64,
         _ store: any Store
     ) {
-        let stamp = write.record.stamp
-        if self.isHybrid, stamp <= self.newest {
-            let text = "a write of \(stamp.brief) follows one of \(self.newest.brief)"
-            self.complain(text, partition, index)
+        let timestamp = write.record.timestamp
+        if self.isHybrid, timestamp <= self.newest {
+            let text = "a write of \(timestamp.brief) follows one of \(self.newest.brief)"
+            self.recordViolation(text, in: partition, at: index)
         }
-        self.apply(write.key, write.record, write.isRemoval, partition, index, store)
+        self.recordVersion(write.key, write.record, isRemoval: write.isRemoval, in: partition, at: index, store)
     }
 
-    private mutating func apply(
+    private mutating func recordVersion(
         _ key: ItemKey,
         _ record: ItemRecord,
-        _ isRemoval: Bool,
-        _ partition: Partition,
-        _ index: UInt64,
+        isRemoval: Bool,
+        in partition: Partition,
+        at index: UInt64,
         _ store: any Store
     ) {
-        let against: Stamp?
-        if let stamp = self.turn[key] {
-            against = stamp
+        let against: HybridTimestamp?
+        if let timestamp = self.uncommitted[key] {
+            against = timestamp
         } else {
-            against = (try? partition.storedRecord(key, store))??.stamp
+            against = (try? partition.storedRecord(key, store))??.timestamp
         }
-        self.newest = max(self.newest, record.stamp)
-        self.turn[key] = .some(isRemoval ? nil : record.stamp)
-        if let against, record.stamp <= against {
-            let text = "a version of \(record.stamp.brief) replaces one of \(against.brief)"
-            self.complain(text, partition, index)
+        self.newest = max(self.newest, record.timestamp)
+        self.uncommitted[key] = .some(isRemoval ? nil : record.timestamp)
+        if let against, record.timestamp <= against {
+            let text = "a version of \(record.timestamp.brief) replaces one of \(against.brief)"
+            self.recordViolation(text, in: partition, at: index)
         }
         self.records.append(
             ApplyRecord(
                 partition: partition.id,
                 table: partition.descriptor.name,
                 tableID: partition.descriptor.id,
-                founder: self.founder(of: key.bytes),
+                initialPartition: self.initialPartition(of: key.bytes),
                 index: partition.streams.offset + index,
                 key: key.bytes,
                 write: record.item?.writeID,
                 isDelete: record.isTombstone,
-                stamp: record.stamp,
+                timestamp: record.timestamp,
                 decision: .applied,
-                against: against,
+                previousTimestamp: against,
                 hash: record.hash
             )
         )
     }
 
-    private mutating func complain(_ text: String, _ partition: Partition, _ index: UInt64) {
-        self.broken.append("partition \(partition.id.number), entry \(index): \(text)")
+    private mutating func recordViolation(_ text: String, in partition: Partition, at index: UInt64) {
+        self.violations.append("partition \(partition.id.number), entry \(index): \(text)")
     }
 
-    private mutating func refuse(
+    private mutating func recordRejection(
         _ conflict: ConflictRecord,
-        _ partition: Partition,
-        _ index: UInt64
+        in partition: Partition,
+        at index: UInt64
     ) {
         var record = ApplyRecord(
             partition: partition.id,
             table: partition.descriptor.name,
             tableID: partition.descriptor.id,
-            founder: self.founder(of: conflict.key),
+            initialPartition: self.initialPartition(of: conflict.key),
             index: partition.streams.offset + index,
             key: conflict.key,
             write: nil,
             isDelete: false,
-            stamp: conflict.loser,
+            timestamp: conflict.loser,
             decision: conflict.loser == conflict.winner ? .same : .older,
-            against: conflict.winner
+            previousTimestamp: conflict.winner
         )
         switch conflict.loserImage {
         case .deletion: record.isDelete = true
@@ -195,12 +195,12 @@ struct ApplyRecorder: Sendable {
     }
 }
 
-extension Stamp {
+extension HybridTimestamp {
     fileprivate var brief: String { "\(self.time).\(self.region.rank)" }
 }
 
 extension Item {
-    /// The string attribute `w`, by which workloads tell the writes of a history apart.
+    /// The string attribute `w`, with which workloads identify writes.
     public var writeID: [UInt8]? {
         guard let value = self[Self.writeAttribute], value.type == .string else { return nil }
         return value.string
@@ -210,16 +210,15 @@ extension Item {
 }
 
 extension Partition {
-    /// Keeps an ``ApplyRecord`` of every version that is applied from now on.
+    /// Keeps an ``ApplyRecord`` of every version applied from now on.
     ///
-    /// - Parameters:
-    ///   - founders: the partitions that its table was placed with.
-    ///   - isHybrid: whether stamps are hybrid, and so rise along the log.
-    public mutating func recordApplies(founders: ClosedRange<PartitionID>, isHybrid: Bool) {
+    /// `initialPartitions` are the table's partitions at creation. If `isHybrid`, local timestamps
+    /// must increase along the log.
+    public mutating func recordApplies(initialPartitions: ClosedRange<PartitionID>, isHybrid: Bool) {
         guard self.recorder == nil else { return }
-        self.recorder = ApplyRecorder(founders: founders, isHybrid: isHybrid, newest: self.newest)
+        self.recorder = ApplyRecorder(initialPartitions: initialPartitions, isHybrid: isHybrid, newest: self.newest)
     }
 
     /// The records made since the last call, in order.
-    public mutating func takeApplied() -> [ApplyRecord] { self.recorder?.takeRecords() ?? [] }
+    public mutating func takeApplyRecords() -> [ApplyRecord] { self.recorder?.takeRecords() ?? [] }
 }

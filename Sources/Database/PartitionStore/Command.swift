@@ -2,37 +2,38 @@ import DataModel
 import GlobalReplication
 import Primitives
 
-/// What an entry of a partition's log does.
+/// An entry of a partition's Raft log.
 ///
-/// Leaders decide, commands only say what to store: a follower applies them without a read. That is
-/// why they carry differences of counts and sums, which only a leader that saw the replaced version
-/// can know.
+/// The leader evaluates each request once and logs only its effects, so replicas apply a command
+/// without reading the store. Commands therefore carry the deltas of counts and digests, which the
+/// leader computes from the replaced version.
 enum Command: Equatable {
     case write(WriteCommand)
-    case remoteBatch(RemoteCommand)
+    case remoteBatch(RemoteBatchCommand)
     case cursorMoved(OutboundCursor)
     case tombstonesCollected([ItemKey])
-    /// Deletions leave tombstones from here on: another region is about to be given the items.
+    /// Makes later deletes leave tombstones, in preparation for backfilling another region.
     case tombstonesKept
-    /// A local write that was acknowledged and lost against the stored stamp.
+    /// A local write that was acknowledged but lost to a greater stored timestamp.
     case localLoss(ConflictRecord)
-    /// The partition keeps up a global index from here on; one that was added to its table is
-    /// backfilled, if only to say that nothing was there.
+    /// Starts maintaining a global index.
+    ///
+    /// An index added to an existing table is always backfilled, even from an empty partition.
     case indexStarted(TableID, IndexDefinition, isAdded: Bool)
-    /// An index has all changes up to a log entry; only known once it is backfilled.
+    /// Records that a backfilled index has all changes up to a log index.
     case indexMoved(TableID, upTo: UInt64)
     case indexDropped(TableID)
-    /// In a partition of an index: changes of a partition of its table.
+    /// Applies changes from a table partition to this index partition.
     case indexBatch(IndexCommand)
     case transaction(TransactionCommand)
-    /// Shards of the partition's streams begin, end or are forgotten.
+    /// Opens, closes or trims stream shards.
     case streamChanged(StreamCommand)
-    /// A reader of the partition's streams is done with more of them.
-    case readerMoved(ReaderPlace)
+    /// Advances a stream reader's checkpoint.
+    case readerMoved(ReaderCheckpoint)
     case readerGone(UInt64)
-    /// In a parent that is split or merged.
-    case handover(HandoverCommand)
-    /// In an heir: records of a parent.
+    /// Advances a parent's transfer during a split or merge.
+    case transfer(TransferCommand)
+    /// Stores a parent's records in a child.
     case inherited(InheritCommand)
     case archive(ArchiveCommand)
     case sharedLog(SharedLogCommand)
@@ -43,7 +44,7 @@ enum Command: Equatable {
         case cursorMoved = 3
         case tombstonesCollected = 4
         case localLoss = 5
-        /// As ``write`` and ``remoteBatch``, with what indexes need.
+        /// Like ``write`` and ``remoteBatch``, with index data.
         case indexedWrite = 6
         case indexedRemoteBatch = 7
         case indexStarted = 8
@@ -52,17 +53,17 @@ enum Command: Equatable {
         case indexBatch = 11
         case tombstonesKept = 12
         case transaction = 13
-        /// As ``write`` and ``remoteBatch``, with what streams tell, and perhaps what indexes need.
+        /// Like ``write`` and ``remoteBatch``, with stream data and optional index data.
         case streamedWrite = 14
         case streamedRemoteBatch = 15
         case streamChanged = 16
         case readerMoved = 17
         case readerGone = 18
-        case handover = 19
+        case transfer = 19
         case inherited = 20
         /// Since format 14.
         case archive = 21
-        /// A moment, and then the payload of a command that changes items.
+        /// A restore time followed by the payload of a command that changes items.
         case dated = 22
         /// Since format 15.
         case sharedLog = 23
@@ -70,27 +71,27 @@ enum Command: Equatable {
 
     private static let dateBytes = 9
 
-    /// The payload as an archived partition has it.
-    static func dated(_ payload: [UInt8], _ moment: WallTime) -> [UInt8] {
+    /// Prefixes a payload with its restore time, for an archived partition.
+    static func prefixed(_ payload: [UInt8], restoreTime: WallTime) -> [UInt8] {
         self.payload(.dated, reserving: Self.dateBytes + payload.count) { writer in
-            writer.u64(moment.nanoseconds)
+            writer.u64(restoreTime.nanoseconds)
             writer.raw(payload)
         }
     }
 
-    static func moment(of payload: [UInt8]) -> WallTime? {
+    static func restoreTime(of payload: [UInt8]) -> WallTime? {
         guard payload.count > Self.dateBytes, payload[0] == Kind.dated.rawValue else { return nil }
         let time = payload.withUnsafeBytes { $0.loadUnaligned(fromByteOffset: 1, as: UInt64.self) }
         return WallTime(nanoseconds: UInt64(littleEndian: time))
     }
 
-    /// That of a payload's command, whether it is dated or not.
+    /// Returns a payload's command kind, skipping any restore time.
     static func kind(of payload: [UInt8]) -> Kind? {
         let isDated = payload.count > Self.dateBytes && payload[0] == Kind.dated.rawValue
         return (isDated ? payload[Self.dateBytes] : payload.first).flatMap(Kind.init(rawValue:))
     }
 
-    /// Whether a payload changes items, without reading it.
+    /// Whether a payload changes items, judged from its kind alone.
     static func changesItems(_ payload: [UInt8]) -> Bool {
         switch self.kind(of: payload) {
         case .write, .remoteBatch, .indexedWrite, .indexedRemoteBatch, .streamedWrite,
@@ -100,8 +101,9 @@ enum Command: Equatable {
         }
     }
 
-    /// Whether a payload is about streams and who reads them, without reading it.
-    static func isOfStreams(_ payload: [UInt8]) -> Bool {
+    /// Whether a payload changes only stream shards or reader checkpoints, judged from its kind
+    /// alone.
+    static func isStreamCommand(_ payload: [UInt8]) -> Bool {
         switch payload.first.flatMap(Kind.init(rawValue:)) {
         case .streamChanged, .readerMoved, .readerGone: true
         default: false
@@ -135,9 +137,9 @@ enum Command: Equatable {
         case .indexBatch(let command): Self.payload(.indexBatch, reserving: 1_024, command.encode)
         case .transaction(let command): Self.payload(.transaction, reserving: 1_024, command.encode)
         case .streamChanged(let command): Self.payload(.streamChanged, command.encode)
-        case .readerMoved(let place): Self.payload(.readerMoved, place.encode)
+        case .readerMoved(let position): Self.payload(.readerMoved, position.encode)
         case .readerGone(let reader): Self.payload(.readerGone) { $0.varint(reader) }
-        case .handover(let command): Self.payload(.handover, command.encode)
+        case .transfer(let command): Self.payload(.transfer, command.encode)
         case .inherited(let command): Self.payload(.inherited, reserving: 1_024, command.encode)
         case .archive(let command): Self.payload(.archive, command.encode)
         case .sharedLog(let command): Self.payload(.sharedLog, reserving: 1_024, command.encode)
@@ -157,7 +159,7 @@ enum Command: Equatable {
 
     init(_ payload: [UInt8]) throws(StoreError) {
         do throws(DecodingError) {
-            let start = Self.moment(of: payload) == nil ? 0 : Self.dateBytes
+            let start = Self.restoreTime(of: payload) == nil ? 0 : Self.dateBytes
             var reader = ByteReader(payload, in: start..<payload.count)
             guard let kind = Kind(rawValue: try reader.u8()) else {
                 throw DecodingError(offset: 0)
@@ -166,7 +168,7 @@ enum Command: Equatable {
             case .write, .indexedWrite, .streamedWrite:
                 self = .write(try WriteCommand(from: &reader, kind))
             case .remoteBatch, .indexedRemoteBatch, .streamedRemoteBatch:
-                self = .remoteBatch(try RemoteCommand(from: &reader, kind))
+                self = .remoteBatch(try RemoteBatchCommand(from: &reader, kind))
             case .cursorMoved: self = .cursorMoved(try OutboundCursor(from: &reader))
             case .tombstonesCollected:
                 var keys: [ItemKey] = []
@@ -184,9 +186,9 @@ enum Command: Equatable {
             case .indexBatch: self = .indexBatch(try IndexCommand(from: &reader))
             case .transaction: self = .transaction(try TransactionCommand(from: &reader))
             case .streamChanged: self = .streamChanged(try StreamCommand(from: &reader))
-            case .readerMoved: self = .readerMoved(try ReaderPlace(from: &reader))
+            case .readerMoved: self = .readerMoved(try ReaderCheckpoint(from: &reader))
             case .readerGone: self = .readerGone(try reader.varint())
-            case .handover: self = .handover(try HandoverCommand(from: &reader))
+            case .transfer: self = .transfer(try TransferCommand(from: &reader))
             case .inherited: self = .inherited(try InheritCommand(from: &reader))
             case .archive: self = .archive(try ArchiveCommand(from: &reader))
             case .sharedLog: self = .sharedLog(try SharedLogCommand(from: &reader))
@@ -195,28 +197,28 @@ enum Command: Equatable {
             guard reader.isAtEnd else { throw DecodingError(offset: reader.offset) }
         } catch {
             if let kind = payload.first, Kind(rawValue: kind) == nil {
-                throw .later("a log entry of kind \(kind)")
+                throw .newerFormat("a log entry of kind \(kind)")
             }
             throw .corrupt("command at byte \(error.offset)")
         }
     }
 }
 
-/// What replacing one version by another changes in a partition's counts and sums.
-struct Deltas: Equatable, Sendable {
+/// The change in a partition's counts, size and digest when one version replaces another.
+struct StatsDelta: Equatable, Sendable {
     var items: Int = 0
     var tombstones: Int = 0
     var size: Int = 0
     var hash: UInt64 = 0
 
-    /// From the version before, if any, to the one after; nil after means nothing is left.
+    /// Computes the delta between two versions; nil means that no record is stored.
     init(from old: ItemRecord?, to new: ItemRecord?) {
-        if let old { self.count(old, -1) }
-        if let new { self.count(new, 1) }
+        if let old { self.add(old, sign: -1) }
+        if let new { self.add(new, sign: 1) }
         self.hash = (new?.hash ?? 0) &- (old?.hash ?? 0)
     }
 
-    private mutating func count(_ record: ItemRecord, _ sign: Int) {
+    private mutating func add(_ record: ItemRecord, sign: Int) {
         if record.isTombstone {
             self.tombstones += sign
         } else {
@@ -226,38 +228,38 @@ struct Deltas: Equatable, Sendable {
     }
 
     func encode(into writer: inout ByteWriter) {
-        writer.signed(self.items)
-        writer.signed(self.tombstones)
-        writer.signed(self.size)
+        writer.signedVarint(self.items)
+        writer.signedVarint(self.tombstones)
+        writer.signedVarint(self.size)
         writer.u64(self.hash)
     }
 
     init(from reader: inout ByteReader) throws(DecodingError) {
-        self.items = try reader.signed()
-        self.tombstones = try reader.signed()
-        self.size = try reader.signed()
+        self.items = try reader.signedVarint()
+        self.tombstones = try reader.signedVarint()
+        self.size = try reader.signedVarint()
         self.hash = try reader.u64()
     }
 }
 
-/// A local-origin change of one item.
+/// A write to one item that originated in this region.
 struct WriteCommand: Equatable, Sendable {
     var key: ItemKey
-    /// The record is a tombstone that nobody needs: the item is removed without a trace.
+    /// Whether to delete the key instead of storing the tombstone, which no other region needs.
     var isRemoval: Bool
-    var deltas: Deltas
+    var deltas: StatsDelta
     /// The partition's running totals, this change included.
     var totals: ChangeTotals
-    /// When the leader proposed it, on the reference clock: commit time but for the round trip
-    /// inside the region.
+    /// The proposal time on the reference clock, which precedes the commit by one in-region round
+    /// trip.
     var committedAt: Instant
     var record: ItemRecord
-    /// Present in partitions with indexes.
-    var index: IndexPart?
-    /// Present while a stream shows the partition's changes.
-    var stream: StreamPart?
+    /// The data for index maintenance, if the partition has indexes.
+    var index: IndexWriteInfo?
+    /// The data for the stream record, if a shard is open.
+    var stream: StreamWriteInfo?
 
-    /// What the change counts in the totals.
+    /// Returns the bytes that a change adds to the running totals.
     static func size(_ key: ItemKey, _ record: ItemRecord) -> Int {
         key.bytes.count + record.bytes.count
     }
@@ -291,44 +293,45 @@ extension WriteCommand {
         self.isRemoval = try reader.bool()
         self.totals = try ChangeTotals(from: &reader)
         self.committedAt = Instant(nanoseconds: try reader.u64())
-        self.deltas = try Deltas(from: &reader)
+        self.deltas = try StatsDelta(from: &reader)
         self.key = try reader.itemKey()
         let isStreamed = kind == .streamedWrite
         let isIndexed = isStreamed ? try reader.bool() : kind == .indexedWrite
-        self.index = isIndexed ? try IndexPart(from: &reader) : nil
-        self.stream = isStreamed ? try StreamPart(from: &reader) : nil
+        self.index = isIndexed ? try IndexWriteInfo(from: &reader) : nil
+        self.stream = isStreamed ? try StreamWriteInfo(from: &reader) : nil
         self.record = try reader.record(try reader.raw(reader.remaining))
     }
 }
 
-/// What a batch of another region's changes left after last-writer-wins.
-struct RemoteCommand: Equatable {
+/// A batch from another region after last-writer-wins conflict resolution.
+struct RemoteBatchCommand: Equatable {
     struct Winner: Equatable {
         var key: ItemKey
-        var deltas: Deltas
+        var deltas: StatsDelta
         var record: ItemRecord
-        /// Present in partitions with indexes.
-        var index: IndexPart?
-        /// Present while a stream shows the partition's changes.
-        var stream: StreamPart?
+        /// The data for index maintenance, if the partition has indexes.
+        var index: IndexWriteInfo?
+        /// The data for the stream record, if a shard is open.
+        var stream: StreamWriteInfo?
     }
 
     var source: RegionID
     var epoch: UInt64
     /// The keys of the source partition.
     var range = KeyRange.whole
-    /// With this batch all the source's changes up to here are in; zero moves no cursor.
+    /// The ordinal up to which this batch completes the source's changes; zero leaves the cursor
+    /// unchanged.
     var ordinal: UInt64
     var winners: [Winner]
     var conflicts: [ConflictRecord]
-    /// The commit times of all changes that the batch brought, losers included; for lag.
+    /// The commit times of all changes, including losers, for measuring replication lag.
     var committedAt: [Instant]
     /// When the source sent the batch.
     var sentAt = Instant.zero
-    /// Transactions of which a change came in, or a newer one of the same item; each as often.
+    /// One tag for each transactional change that the batch delivered or superseded.
     var transactions: [TransactionTag] = []
 
-    /// How far the source's stream is in with it.
+    /// The inbound cursor after this batch, or nil if the batch does not advance it.
     var cursor: InboundCursors.Entry? {
         guard self.ordinal > 0 else { return nil }
         return .init(
@@ -343,11 +346,11 @@ struct RemoteCommand: Equatable {
         var size = 96 + 8 * self.committedAt.count + 256 * self.conflicts.count
         var (isIndexed, isStreamed) = (false, false)
         // By index, because a loop over the elements would copy each of them.
-        for place in self.winners.indices {
-            size += 48 + self.winners[place].key.bytes.count
-            size += self.winners[place].record.bytes.count
-            if self.winners[place].index != nil { isIndexed = true }
-            guard let stream = self.winners[place].stream else { continue }
+        for position in self.winners.indices {
+            size += 48 + self.winners[position].key.bytes.count
+            size += self.winners[position].record.bytes.count
+            if self.winners[position].index != nil { isIndexed = true }
+            guard let stream = self.winners[position].stream else { continue }
             isStreamed = true
             size += stream.former?.size ?? 0
         }
@@ -378,7 +381,7 @@ struct RemoteCommand: Equatable {
     }
 }
 
-extension RemoteCommand {
+extension RemoteBatchCommand {
     init(from reader: inout ByteReader, _ kind: Command.Kind) throws(DecodingError) {
         self.source = RegionID(try reader.u8())
         self.epoch = try reader.varint()
@@ -390,12 +393,12 @@ extension RemoteCommand {
         self.winners.reserveCapacity(min(winnerCount, reader.remaining / 32))
         for _ in 0..<winnerCount {
             let key = try reader.itemKey()
-            let deltas = try Deltas(from: &reader)
+            let deltas = try StatsDelta(from: &reader)
             let record = try reader.record(try reader.block())
             let isIndexed = try kind != .remoteBatch ? reader.bool() : false
-            let index = isIndexed ? try IndexPart(from: &reader) : nil
+            let index = isIndexed ? try IndexWriteInfo(from: &reader) : nil
             let isStreamed = try kind == .streamedRemoteBatch ? reader.bool() : false
-            let stream = isStreamed ? try StreamPart(from: &reader) : nil
+            let stream = isStreamed ? try StreamWriteInfo(from: &reader) : nil
             self.winners.append(
                 Winner(key: key, deltas: deltas, record: record, index: index, stream: stream)
             )
@@ -418,19 +421,19 @@ extension RemoteCommand {
 }
 
 extension ByteWriter {
-    /// Zigzag: small numbers of either sign are short.
-    mutating func signed(_ value: Int) {
+    /// Writes a zigzag varint, which keeps small values of either sign short.
+    mutating func signedVarint(_ value: Int) {
         self.varint(UInt64(bitPattern: Int64((value << 1) ^ (value >> 63))))
     }
 }
 
 extension ByteReader {
-    mutating func signed() throws(DecodingError) -> Int {
+    mutating func signedVarint() throws(DecodingError) -> Int {
         let value = try self.varint()
         return Int(bitPattern: UInt(value >> 1)) ^ -Int(value & 1)
     }
 
-    /// A key that a leader wrote: only its shortest length is checked.
+    /// Reads a key that the leader already validated, checking only its minimum length.
     mutating func itemKey() throws(DecodingError) -> ItemKey {
         let bytes = try self.block()
         guard bytes.count >= 10 else { throw DecodingError(offset: self.offset) }

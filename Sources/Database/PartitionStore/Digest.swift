@@ -1,17 +1,17 @@
 public import Primitives
 
-/// Sums of a partition's live items, by which replicas and regions are compared.
+/// A checksum of a partition's live items, for comparing replicas and regions.
 ///
-/// The partition's tokens are cut into 64 equal buckets, each the wrapping sum of its items'
-/// hashes. A sum does not depend on the order of writes and moves with each of them at the cost of
-/// one addition, where a hash tree over the items would have to be rebuilt.
+/// The token range is divided into 64 equal buckets, each holding the wrapping sum of its items'
+/// hashes. A sum is independent of write order and costs one addition per write, whereas a hash
+/// tree would need rebuilding.
 public struct Digest: Equatable, Sendable {
     public static let bucketCount = 64
 
     public let range: ClosedRange<Token>
     /// Empty while every bucket is zero.
     private var sums: [UInt64] = []
-    /// One bit a bucket that changed since the last ``takeDirty()``.
+    /// A bit mask of the buckets that ``takeDirty()`` has yet to return.
     private var dirty: UInt64 = 0
 
     public init(range: ClosedRange<Token>) {
@@ -19,7 +19,7 @@ public struct Digest: Equatable, Sendable {
         self.range = range
     }
 
-    /// Of a partition with these keys; one that has a few tokens only leaves buckets empty.
+    /// Creates a digest for a key range, widened to at least one token per bucket.
     public init(covering keys: KeyRange) {
         let span = UInt64(Self.bucketCount) - 1
         let first = min(keys.first, Token.max - span)
@@ -50,8 +50,8 @@ public struct Digest: Equatable, Sendable {
     public func tokens(of bucket: Int) -> ClosedRange<Token> {
         precondition((0..<Self.bucketCount).contains(bucket))
         let last =
-            bucket + 1 == Self.bucketCount ? self.range.upperBound : self.start(bucket + 1) - 1
-        return self.start(bucket)...last
+            bucket + 1 == Self.bucketCount ? self.range.upperBound : self.firstToken(of: bucket + 1) - 1
+        return self.firstToken(of: bucket)...last
     }
 
     public mutating func add(_ delta: UInt64, at bucket: Int) {
@@ -61,7 +61,7 @@ public struct Digest: Equatable, Sendable {
         self.dirty |= 1 << UInt64(bucket)
     }
 
-    /// The first bucket that changed, which then counts as clean; nil when none did.
+    /// Returns the first dirty bucket and clears its bit, or returns nil if all are clean.
     mutating func takeDirty() -> (bucket: Int, sum: UInt64)? {
         guard self.dirty != 0 else { return nil }
         let bucket = self.dirty.trailingZeroBitCount
@@ -74,7 +74,7 @@ public struct Digest: Equatable, Sendable {
         self.sums[bucket] = sum
     }
 
-    /// The number of tokens; the whole circle has one more than fits.
+    /// The number of tokens, and whether it overflowed because the range is the entire ring.
     private var width: (UInt64, isWhole: Bool) {
         let (width, overflow) =
             (self.range.upperBound - self.range.lowerBound).addingReportingOverflow(1)
@@ -82,7 +82,7 @@ public struct Digest: Equatable, Sendable {
     }
 
     /// The first token whose bucket is `bucket`: the bucket's share of the width, rounded up.
-    private func start(_ bucket: Int) -> Token {
+    private func firstToken(of bucket: Int) -> Token {
         let (width, isWhole) = self.width
         let count = UInt64(Self.bucketCount)
         if isWhole { return UInt64(bucket) << 58 }

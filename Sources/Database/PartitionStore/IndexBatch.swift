@@ -2,18 +2,18 @@ public import DataModel
 public import GlobalReplication
 public import Primitives
 
-/// What one entry of a global index becomes.
+/// A put or delete of one global index entry.
 public struct IndexChange: Equatable, Sendable {
     /// An ``ItemKey``'s bytes.
     public var key: [UInt8]
-    /// Of the item's version.
-    public var stamp: Stamp
-    /// The packed entry; nil when there is none any more.
+    /// The timestamp of the item's version.
+    public var timestamp: HybridTimestamp
+    /// The packed entry, or nil to delete it.
     public var image: [UInt8]?
 
-    public init(key: [UInt8], stamp: Stamp, image: [UInt8]?) {
+    public init(key: [UInt8], timestamp: HybridTimestamp, image: [UInt8]?) {
         self.key = key
-        self.stamp = stamp
+        self.timestamp = timestamp
         self.image = image
     }
 
@@ -25,8 +25,8 @@ public struct IndexBatch: Equatable, Sendable {
     public enum Extent: Equatable, Sendable {
         /// Entries of items that were there when the index was made.
         case backfill
-        /// All changes of the source up to this entry of its log that concern the receiver, from
-        /// the last that it has taken in.
+        /// The source's changes for this receiver, from the last acknowledged batch up to this log
+        /// index.
         case changes(upTo: UInt64)
     }
 
@@ -58,7 +58,7 @@ public struct IndexBatch: Equatable, Sendable {
         writer.varint(UInt64(self.changes.count))
         for change in self.changes {
             writer.block(change.key)
-            change.stamp.encode(into: &writer)
+            change.timestamp.encode(into: &writer)
             writer.optional(change.image) { $0.block($1) }
         }
     }
@@ -71,19 +71,19 @@ public struct IndexBatch: Equatable, Sendable {
         self.init(source: source, range: range, extent: extent, changes: [])
         for _ in 0..<(try reader.count()) {
             let key = try reader.block()
-            let stamp = try Stamp(from: &reader)
+            let timestamp = try HybridTimestamp(from: &reader)
             let image = try reader.optionalBlock()
-            self.changes.append(IndexChange(key: key, stamp: stamp, image: image))
+            self.changes.append(IndexChange(key: key, timestamp: timestamp, image: image))
         }
     }
 }
 
-/// What a batch leaves in a partition of an index.
+/// The effects of an ``IndexBatch`` on an index partition.
 struct IndexCommand: Equatable {
     struct Entry: Equatable {
         var key: ItemKey
-        var deltas: Deltas
-        /// Nil: the entry goes.
+        var deltas: StatsDelta
+        /// The new entry, or nil to delete it.
         var record: ItemRecord?
     }
 
@@ -121,30 +121,30 @@ extension IndexCommand {
         )
         for _ in 0..<(try reader.count()) {
             let key = try reader.itemKey()
-            let deltas = try Deltas(from: &reader)
+            let deltas = try StatsDelta(from: &reader)
             let record = try reader.bool() ? try reader.record(try reader.block()) : nil
             self.entries.append(Entry(key: key, deltas: deltas, record: record))
         }
     }
 }
 
-/// Collects what committed entries of a partition's log change in one global index.
+/// Collects the changes to one global index from a partition's committed log entries.
 ///
-/// Several changes of one entry become the last of them.
+/// Changes to the same index entry are coalesced into the last one.
 public struct IndexCollector: Sendable {
     public let bytesMax: Int
-    /// A mistake to be found; only simulations set it.
+    /// An injected bug, set only by simulations.
     public var bug: Bug?
-    /// Everything up to here has been read.
+    /// The last log index read.
     private(set) public var read: UInt64
     private(set) public var bytes = 0
     /// When the writes were committed, for lag.
     private(set) public var committedAt: [Instant] = []
-    /// Stands for the commit of other regions' writes: their way here is no lag of the index.
+    /// The commit time to use for replicated writes, so that index lag excludes replication lag.
     public var receivedAt: Instant?
     private let definition: IndexDefinition
     private let schema: KeySchema
-    private var places: [ItemKey: Int] = [:]
+    private var positions: [ItemKey: Int] = [:]
     private var all: [IndexChange?] = []
 
     public init(
@@ -163,43 +163,43 @@ public struct IndexCollector: Sendable {
     /// In the order of the last change of each entry.
     public var changes: [IndexChange] { self.all.compactMap { $0 } }
 
-    /// Takes the next entry; nil for one of consensus' own.
+    /// Collects the next log entry; `payload` is nil for a Raft-internal entry.
     ///
-    /// - Throws: `corrupt` when it cannot be read.
-    public mutating func take(_ payload: [UInt8]?, at index: UInt64) throws(StoreError) {
+    /// - Throws: `corrupt` if the entry cannot be decoded.
+    public mutating func collect(_ payload: [UInt8]?, at index: UInt64) throws(StoreError) {
         precondition(index == self.read + 1, "entries are read in order")
         self.read = index
         guard let payload, Command.changesItems(payload) else { return }
         switch try Command(payload) {
         case .write(let write):
-            self.take(write.key, write.record, write.index, write.committedAt)
+            self.collectChange(write.key, write.record, write.index, write.committedAt)
         case .transaction(let command):
             for write in command.writes {
-                self.take(write.key, write.record, write.index, write.committedAt)
+                self.collectChange(write.key, write.record, write.index, write.committedAt)
             }
         case .remoteBatch(let batch):
             for winner in batch.winners {
-                self.take(winner.key, winner.record, winner.index, self.receivedAt)
+                self.collectChange(winner.key, winner.record, winner.index, self.receivedAt)
             }
         default: break
         }
     }
 
-    private mutating func take(
+    private mutating func collectChange(
         _ key: ItemKey,
         _ record: ItemRecord,
-        _ part: IndexPart?,
+        _ part: IndexWriteInfo?,
         _ committedAt: Instant?
     ) {
         let former = part?.former.flatMap { self.definition.formerKey(of: $0, at: key) }
         let item = record.item
         let present = item.flatMap { self.definition.globalKey(of: $0, at: key) }
         if let former, former != present, present == nil || self.bug != .indexEntryLeft {
-            self.append(IndexChange(key: former.bytes, stamp: record.stamp, image: nil))
+            self.append(IndexChange(key: former.bytes, timestamp: record.timestamp, image: nil))
         }
         if let present, let item {
             let image = self.definition.image(of: item, self.schema)
-            self.append(IndexChange(key: present.bytes, stamp: record.stamp, image: image.bytes))
+            self.append(IndexChange(key: present.bytes, timestamp: record.timestamp, image: image.bytes))
         }
         guard former != nil || present != nil, let committedAt else { return }
         self.committedAt.append(committedAt)
@@ -207,11 +207,11 @@ public struct IndexCollector: Sendable {
 
     private mutating func append(_ change: IndexChange) {
         let key = ItemKey(trusted: change.key)
-        if let place = self.places[key], let former = self.all[place] {
+        if let position = self.positions[key], let former = self.all[position] {
             self.bytes -= former.size
-            self.all[place] = nil
+            self.all[position] = nil
         }
-        self.places[key] = self.all.count
+        self.positions[key] = self.all.count
         self.all.append(change)
         self.bytes += change.size
     }

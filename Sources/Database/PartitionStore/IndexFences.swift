@@ -1,33 +1,32 @@
 import Primitives
 
-/// How far a partition of an index has taken in the changes of each partition of its table.
+/// The log index up to which an index partition has applied each table partition's changes.
 ///
-/// One source sends one batch at a time and goes on when all index partitions concerned have it, so
-/// what comes later covers all that came before. A batch that ends at or below what is on record
-/// is a repetition. That alone keeps entries in step: a repeated or late batch of a former leader
-/// cannot undo anything, and removed entries need no tombstones.
+/// A source sends one batch at a time and waits for all affected index partitions, so a batch that
+/// ends at or below the fence is a duplicate. A repeated or late batch from a former leader thus
+/// cannot undo a change, and deleted entries need no tombstones.
 ///
-/// Heirs of a source send nothing before the index has all of it: once one of them is heard,
-/// whatever the source itself sends is a repetition, too.
+/// A source's children send nothing until the index has all the source's changes. Once a child has
+/// sent a batch, every batch from the source is a duplicate too.
 struct IndexFences: Equatable, Sendable {
     struct Entry: Equatable, Sendable {
         var source: UInt64
         /// The source's keys in its table.
         var range: KeyRange
         var upTo: UInt64
-        /// After a merge, by keys of the index: where a parent had come further than ``upTo``.
-        var ahead = KeyLevels()
+        /// After a merge, the index key ranges in which one parent was ahead of ``upTo``.
+        var ahead = KeyRangeProgress()
     }
 
-    /// By source.
+    /// The fences, sorted by source.
     private(set) var entries: [Entry] = []
 
     init() {}
 
-    /// What an heir has of each source: as much as all its parents had.
+    /// Creates a child's fences from the minimum of its parents' fences for each source.
     init(of parents: [(range: KeyRange, fences: IndexFences)], in range: KeyRange) {
         for entry in parents.flatMap(\.fences.entries) where self[entry.source] == nil {
-            var levels = KeyLevels()
+            var levels = KeyRangeProgress()
             for parent in parents {
                 guard let own = parent.fences[entry.source] else { continue }
                 levels.raise(parent.range, to: own.upTo)
@@ -35,51 +34,51 @@ struct IndexFences: Equatable, Sendable {
             }
             var joined = entry
             joined.upTo = levels.lowest(in: range)
-            joined.ahead = levels.highest > joined.upTo ? levels : KeyLevels()
-            self.entries.insert(joined, at: self.place(entry.source))
+            joined.ahead = levels.highest > joined.upTo ? levels : KeyRangeProgress()
+            self.entries.insert(joined, at: self.insertionIndex(of: entry.source))
         }
     }
 
     subscript(source: UInt64) -> Entry? {
-        let place = self.place(source)
-        guard place < self.entries.count, self.entries[place].source == source else { return nil }
-        return self.entries[place]
+        let index = self.insertionIndex(of: source)
+        guard index < self.entries.count, self.entries[index].source == source else { return nil }
+        return self.entries[index]
     }
 
-    /// Whether all of a source is in up to a log entry of it.
+    /// Whether all changes of a source up to a log index have been applied.
     func includes(_ upTo: UInt64, of source: UInt64, _ range: KeyRange) -> Bool {
         self[source].map { upTo <= $0.upTo } == true
-            || self.entries[self.place(source)...].contains {
+            || self.entries[self.insertionIndex(of: source)...].contains {
                 $0.source > source && $0.range.overlaps(range)
             }
     }
 
-    /// Whether sources have been heard for all keys of the table.
-    var coverAllKeys: Bool { KeyLevels(covering: self.entries.map(\.range)).covers(.whole) }
+    /// Whether the known sources cover the table's entire key range.
+    var coverAllKeys: Bool { KeyRangeProgress(covering: self.entries.map(\.range)).covers(.whole) }
 
     mutating func advance(to entry: Entry) {
-        let place = self.place(entry.source)
-        guard place < self.entries.count, self.entries[place].source == entry.source else {
-            self.entries.insert(entry, at: place)
+        let index = self.insertionIndex(of: entry.source)
+        guard index < self.entries.count, self.entries[index].source == entry.source else {
+            self.entries.insert(entry, at: index)
             return self.dropAncestors(of: entry)
         }
-        self.entries[place].upTo = max(self.entries[place].upTo, entry.upTo)
-        if self.entries[place].ahead.highest <= entry.upTo {
-            self.entries[place].ahead = KeyLevels()
+        self.entries[index].upTo = max(self.entries[index].upTo, entry.upTo)
+        if self.entries[index].ahead.highest <= entry.upTo {
+            self.entries[index].ahead = KeyRangeProgress()
         }
     }
 
-    /// Those go for all of whose keys later sources stand.
-    private mutating func dropAncestors(of heir: Entry) {
+    /// Drops the fences of ancestors whose key ranges later sources fully cover.
+    private mutating func dropAncestors(of child: Entry) {
         let all = self.entries
         self.entries.removeAll { entry in
-            guard entry.source < heir.source, entry.range.overlaps(heir.range) else { return false }
+            guard entry.source < child.source, entry.range.overlaps(child.range) else { return false }
             let later = all.filter { $0.source > entry.source && $0.range.overlaps(entry.range) }
-            return KeyLevels(covering: later.map(\.range)).covers(entry.range)
+            return KeyRangeProgress(covering: later.map(\.range)).covers(entry.range)
         }
     }
 
-    private func place(_ source: UInt64) -> Int {
+    private func insertionIndex(of source: UInt64) -> Int {
         self.entries.indices.bisect { self.entries[$0].source >= source }
     }
 
@@ -99,7 +98,7 @@ struct IndexFences: Equatable, Sendable {
                 source: try reader.varint(),
                 range: try KeyRange(from: &reader),
                 upTo: try reader.varint(),
-                ahead: try KeyLevels(from: &reader)
+                ahead: try KeyRangeProgress(from: &reader)
             )
             if let last = self.entries.last, last.source >= entry.source {
                 throw DecodingError(offset: reader.offset)

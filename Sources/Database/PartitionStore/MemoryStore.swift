@@ -1,16 +1,16 @@
 import Primitives
 
-/// A ``Store`` in memory: of simulated nodes, of tests, and of a node that waits to be let in.
+/// An in-memory ``Store`` for simulations, tests and nodes that are waiting to join.
 ///
-/// It keeps the contract to the letter, so that code that leans on reading its own pending writes
-/// fails here first. A crash discards the pending batch; with ``losesUnflushed`` it also discards
-/// what was committed since the last flush, as it does to RocksDB without a log.
+/// It follows the contract strictly, so code that reads its own pending writes fails here first. A
+/// crash discards the pending batch. With ``losesUnflushed`` it also discards commits since the
+/// last flush, like RocksDB without a WAL.
 public final class MemoryStore: ItemStore {
     private struct Change {
         enum Kind { case put, delete, deleteRange }
 
         var kind: Kind
-        var space: Space
+        var space: StoreSpace
         var key: [UInt8]
         /// The value of a put, or the end of a range.
         var operand: [UInt8] = []
@@ -27,9 +27,9 @@ public final class MemoryStore: ItemStore {
 
     @exclusivity(unchecked) private var tables = [SortedTable](
         repeating: SortedTable(),
-        count: Int(Space.transaction.rawValue) + 1
+        count: Int(StoreSpace.transaction.rawValue) + 1
     )
-    /// What a crash leaves, and the turn that it is of.
+    /// The tables as of the last flush, which survive a crash.
     @exclusivity(unchecked) private var flushed: [SortedTable]
     @exclusivity(unchecked) private var turns: (committed: UInt64, flushed: UInt64) = (0, 0)
     @exclusivity(unchecked) private var pending: [Change] = []
@@ -78,7 +78,7 @@ public final class MemoryStore: ItemStore {
     }
 
     /// Changes one record at once, for a host that keeps the batch itself.
-    public func write(_ space: Space, _ key: consuming [UInt8], _ value: consuming [UInt8]?) {
+    public func write(_ space: StoreSpace, _ key: consuming [UInt8], _ value: consuming [UInt8]?) {
         if var value {
             self.tables[Int(space.rawValue)].put(key, taking: &value)
         } else {
@@ -86,17 +86,17 @@ public final class MemoryStore: ItemStore {
         }
     }
 
-    public func erase(_ space: Space, from: [UInt8], to: [UInt8]) {
+    public func erase(_ space: StoreSpace, from: [UInt8], to: [UInt8]) {
         self.tables[Int(space.rawValue)].removeRange(from, to)
     }
 
-    /// Forgets the pending batch, as the death of the process does.
+    /// Discards the pending batch, as a process crash would.
     public func discardPending() {
         self.pending.removeAll(keepingCapacity: true)
         self.pendingBytes = 0
     }
 
-    /// What is left after the process, or the machine, died.
+    /// Discards everything that would not survive a process or machine crash.
     public func crash() {
         self.discardPending()
         self.snapshots = []
@@ -105,25 +105,25 @@ public final class MemoryStore: ItemStore {
         self.turns.committed = self.turns.flushed
     }
 
-    /// Another store, which has what is committed here now.
+    /// Returns a copy of the committed state.
     public func checkpoint() -> MemoryStore {
         let copy = MemoryStore()
         copy.tables = self.tables
         return copy
     }
 
-    /// The keys that are committed in a space.
-    public func count(_ space: Space) -> Int { self.tables[Int(space.rawValue)].count }
+    /// Returns the number of committed keys in a space.
+    public func count(_ space: StoreSpace) -> Int { self.tables[Int(space.rawValue)].count }
 
     // MARK: Store
 
-    public func get(_ space: Space, _ key: [UInt8]) throws(StoreError) -> [UInt8]? {
+    public func get(_ space: StoreSpace, _ key: [UInt8]) throws(StoreError) -> [UInt8]? {
         if let failure = self.readFailure { throw failure }
         return self.tables[Int(space.rawValue)].value(key)
     }
 
     public func scan(
-        _ space: Space,
+        _ space: StoreSpace,
         from: [UInt8],
         to: [UInt8]?,
         reverse: Bool,
@@ -134,17 +134,17 @@ public final class MemoryStore: ItemStore {
         table.scan(from: from, to: to, reverse: reverse, visit)
     }
 
-    public func put(_ space: Space, _ key: consuming [UInt8], _ value: consuming [UInt8]) {
+    public func put(_ space: StoreSpace, _ key: consuming [UInt8], _ value: consuming [UInt8]) {
         self.pendingBytes += key.count + value.count
         self.pending.append(Change(kind: .put, space: space, key: key, operand: value))
     }
 
-    public func delete(_ space: Space, _ key: [UInt8]) {
+    public func delete(_ space: StoreSpace, _ key: [UInt8]) {
         self.pending.append(Change(kind: .delete, space: space, key: key))
         self.pendingBytes += key.count
     }
 
-    public func deleteRange(_ space: Space, from: [UInt8], to: [UInt8]) {
+    public func deleteRange(_ space: StoreSpace, from: [UInt8], to: [UInt8]) {
         self.pending.append(Change(kind: .deleteRange, space: space, key: from, operand: to))
         self.pendingBytes += from.count + to.count
     }
@@ -162,7 +162,7 @@ public final class MemoryStore: ItemStore {
 
     public func scan(
         snapshot: SnapshotID,
-        _ space: Space,
+        _ space: StoreSpace,
         from: [UInt8],
         to: [UInt8]?,
         reverse: Bool,

@@ -2,43 +2,45 @@ import DataModel
 public import GlobalReplication
 public import Primitives
 
-/// What applying a command did, for whoever leads to act on.
-public struct Applied: Sendable {
-    /// Changes of another region that came in.
+/// The effects of an applied command that the leader must act on.
+public struct ApplyResult: Sendable {
+    /// An applied batch from another region.
     public struct Inbound: Equatable, Sendable {
         public var source: RegionID
-        /// The source's changes are in up to here; zero for a part of a backfill.
+        /// The last ordinal applied from the source, or zero for a backfill chunk.
         public var ordinal: UInt64
         /// When the batch's changes were committed at the source, for lag.
         public var committedAt: [Instant]
         /// When the source sent them.
         public var sentAt: Instant
-        /// Transactions of which a change came in, or a newer one of the same item.
+        /// The transactions whose changes the batch delivered or superseded.
         public var transactions: [TransactionTag]
     }
 
-    /// The totals with a local-origin change, and when that was committed.
+    /// The running totals and commit time of the command's last local write.
     public var change: (totals: ChangeTotals, committedAt: Instant)?
     public var inbound: Inbound?
-    /// Ledger entries made.
+    /// The number of entries added to the conflict ledger.
     public var conflicts = 0
 
 }
 
 extension Partition {
-    /// Applies the committed command at `index`: puts into the store's batch and moves counts.
+    /// Applies the committed command at `index` to the store's batch and the partition's counters.
     ///
-    /// Deterministic and without a read: replicas that applied the same entries are equal.
+    /// Applying is deterministic and reads nothing from the store, so replicas at the same index
+    /// are identical. Entries must be applied once and in order.
     ///
-    /// - Throws: `corrupt` when the command cannot be read or does not follow what was applied.
+    /// - Throws: `corrupt` if the command cannot be decoded or is inconsistent with the applied
+    ///   state.
     @discardableResult
     public mutating func apply(
         _ payload: [UInt8],
         at index: UInt64,
         _ store: any Store
-    ) throws(StoreError) -> Applied {
+    ) throws(StoreError) -> ApplyResult {
         precondition(index > self.appliedIndex, "entries apply once and in order")
-        var applied = Applied()
+        var applied = ApplyResult()
         let command = try Command(payload)
         let recorded = self.recorder == nil ? nil : command
         switch consume command {
@@ -56,15 +58,15 @@ extension Partition {
             )
             applied.conflicts = batch.conflicts.count
         case .cursorMoved(let cursor):
-            self.record(cursor)
+            self.setOutboundCursor(cursor)
         case .tombstonesCollected(let keys): try self.dropTombstones(keys, at: index, store)
         case .tombstonesKept: self.keepsTombstones = true
         case .localLoss(let record):
-            self.enter(record, store)
+            self.appendConflict(record, store)
             applied.conflicts = 1
         case .indexStarted(let id, let definition, let isAdded):
             self.startIndex(id, definition, isAdded: isAdded, at: index)
-        case .indexMoved(let id, let upTo): self.moveIndex(id, to: upTo)
+        case .indexMoved(let id, let upTo): self.advanceIndexCursor(id, to: upTo)
         case .indexDropped(let id): self.dropIndex(id)
         case .indexBatch(let command): try self.apply(command, store)
         case .transaction(let command):
@@ -73,42 +75,42 @@ extension Partition {
             applied.conflicts = command.conflicts.count
         case .streamChanged(var command):
             if command.seals, self.bug == .openShardLost { command.keptFrom = .max }
-            self.streams.follow(command, at: index, bytes: self.streamed.bytes)
+            self.streams.apply(command, at: index, bytes: self.streamed.bytes)
             if command.seals { self.seal(store) }
             self.dirty.insert(.streams)
-        case .readerMoved(let place):
-            self.readers.move(place)
+        case .readerMoved(let position):
+            self.readers.advance(to: position)
             self.dirty.insert(.readers)
         case .readerGone(let reader):
-            self.readers.forget(reader)
+            self.readers.remove(reader)
             self.dirty.insert(.readers)
-        case .handover(let command): self.apply(command, at: index, store)
+        case .transfer(let command): self.apply(command, at: index, store)
         case .inherited(let command): try self.apply(command, at: index, store)
         case .archive(let command):
-            self.archiving.follow(command, at: index)
+            self.archiving.apply(command, at: index)
             self.dirty.insert(.archiving)
         case .sharedLog(let command): self.apply(command, store)
         }
-        if let moment = Command.moment(of: payload) {
-            self.archiving.note(moment)
+        if let restoreTime = Command.restoreTime(of: payload) {
+            self.archiving.observe(restoreTime)
             self.dirty.insert(.archiving)
         }
         self.appliedIndex = index
         self.dirty.insert(.core)
         self.appliedThisTurn.append((index, payload))
-        if let recorded { self.record(recorded, at: index, store) }
+        if let recorded { self.recordApply(recorded, at: index, store) }
         return applied
     }
 
-    private mutating func record(_ command: Command, at index: UInt64, _ store: any Store) {
-        // Taken out, so that it can look at the rest.
+    private mutating func recordApply(_ command: Command, at index: UInt64, _ store: any Store) {
+        // Move the recorder out, so that it can read `self` while it mutates.
         guard var recorder = self.recorder.take() else { return }
         recorder.record(command, self, at: index, store)
         self.recorder = recorder
     }
 
-    /// Passes an entry that is no command: consensus' own.
-    public mutating func skip(_ index: UInt64) {
+    /// Advances the applied index past a Raft-internal entry.
+    public mutating func skipEntry(_ index: UInt64) {
         precondition(index > self.appliedIndex, "entries apply once and in order")
         self.appliedIndex = index
         self.dirty.insert(.core)
@@ -122,41 +124,41 @@ extension Partition {
         guard write.totals.changes == self.totals.changes + 1 else {
             throw .corrupt("change \(write.totals.changes) after \(self.totals.changes)")
         }
-        try self.count(write.deltas, write.key)
+        try self.updateStats(write.deltas, for: write.key)
         self.totals = write.totals
-        self.newest = max(self.newest, write.record.stamp)
+        self.newest = max(self.newest, write.record.timestamp)
         if self.sharedLog.stage == .open {
-            self.sharedLog.written = write.record.stamp.time
+            self.sharedLog.written = write.record.timestamp.time
             self.dirty.insert(.sharedLog)
         }
         let key = PartitionKeys.item(self.id, write.key)
         if write.isRemoval {
             store.delete(.item, key)
-            if self.isLeading { self.pending.removals.removed(write.key, at: index) }
+            if self.isLeading { self.pending.removals.recordRemoval(of: write.key, at: index) }
         } else {
             store.put(.item, key, write.record.bytes)
         }
-        if let part = write.stream { self.noteStreamed(part, write.key, write.record) }
+        if let part = write.stream { self.recordStreamed(part, write.key, write.record) }
         if let part = write.index {
             try self.applyIndexes(part, write.key, write.isRemoval ? nil : write.record, store)
         }
     }
 
-    private mutating func apply(_ batch: RemoteCommand, _ store: any Store) throws(StoreError) {
+    private mutating func apply(_ batch: RemoteBatchCommand, _ store: any Store) throws(StoreError) {
         // By index, because a loop over the elements would copy each of them.
-        for place in batch.winners.indices {
-            let key = batch.winners[place].key
-            try self.count(batch.winners[place].deltas, key)
-            self.newest = max(self.newest, batch.winners[place].record.stamp)
-            store.put(.item, PartitionKeys.item(self.id, key), batch.winners[place].record.bytes)
-            if let part = batch.winners[place].stream {
-                self.noteStreamed(part, key, batch.winners[place].record)
+        for position in batch.winners.indices {
+            let key = batch.winners[position].key
+            try self.updateStats(batch.winners[position].deltas, for: key)
+            self.newest = max(self.newest, batch.winners[position].record.timestamp)
+            store.put(.item, PartitionKeys.item(self.id, key), batch.winners[position].record.bytes)
+            if let part = batch.winners[position].stream {
+                self.recordStreamed(part, key, batch.winners[position].record)
             }
-            if let part = batch.winners[place].index {
-                try self.applyIndexes(part, key, batch.winners[place].record, store)
+            if let part = batch.winners[position].index {
+                try self.applyIndexes(part, key, batch.winners[position].record, store)
             }
         }
-        for record in batch.conflicts { self.enter(record, store) }
+        for record in batch.conflicts { self.appendConflict(record, store) }
         guard let cursor = batch.cursor else { return }
         self.inbound.advance(to: cursor)
         self.dirty.insert(.inbound)
@@ -167,26 +169,26 @@ extension Partition {
         at index: UInt64,
         _ store: any Store
     ) throws(StoreError) {
-        try Self.move(&self.tombstoneCount, by: -keys.count)
+        try Self.adjustCounter(&self.tombstoneCount, by: -keys.count)
         for key in keys {
             store.delete(.item, PartitionKeys.item(self.id, key))
-            if self.isLeading { self.pending.removals.removed(key, at: index) }
+            if self.isLeading { self.pending.removals.recordRemoval(of: key, at: index) }
         }
     }
 
-    private mutating func record(_ cursor: OutboundCursor) {
+    private mutating func setOutboundCursor(_ cursor: OutboundCursor) {
         self.dirty.insert(.outbound)
-        let place =
+        let position =
             self.outbound.firstIndex { $0.destination >= cursor.destination }
             ?? self.outbound.endIndex
-        if place < self.outbound.endIndex, self.outbound[place].destination == cursor.destination {
-            self.outbound[place] = cursor
+        if position < self.outbound.endIndex, self.outbound[position].destination == cursor.destination {
+            self.outbound[position] = cursor
         } else {
-            self.outbound.insert(cursor, at: place)
+            self.outbound.insert(cursor, at: position)
         }
     }
 
-    mutating func enter(_ record: ConflictRecord, _ store: any Store) {
+    mutating func appendConflict(_ record: ConflictRecord, _ store: any Store) {
         self.ledger.entries += 1
         switch record.relation {
         case .concurrent: self.ledger.concurrent += 1
@@ -195,21 +197,21 @@ extension Partition {
         var writer = ByteWriter(reserving: 256)
         record.encode(into: &writer)
         store.put(.ledger, PartitionKeys.ledger(self.id, self.ledger.entries), writer.bytes)
-        if self.ledger.entries > LedgerCounts.keptMax {
-            let oldest = self.ledger.entries - LedgerCounts.keptMax
+        if self.ledger.entries > ConflictCounts.keptMax {
+            let oldest = self.ledger.entries - ConflictCounts.keptMax
             store.delete(.ledger, PartitionKeys.ledger(self.id, oldest))
         }
     }
 
-    mutating func count(_ deltas: Deltas, _ key: ItemKey) throws(StoreError) {
+    mutating func updateStats(_ deltas: StatsDelta, for key: ItemKey) throws(StoreError) {
         guard self.range.contains(key.bytes) else { throw .corrupt("a key of another partition") }
-        try Self.move(&self.itemCount, by: deltas.items)
-        try Self.move(&self.tombstoneCount, by: deltas.tombstones)
-        try Self.move(&self.sizeBytes, by: deltas.size)
+        try Self.adjustCounter(&self.itemCount, by: deltas.items)
+        try Self.adjustCounter(&self.tombstoneCount, by: deltas.tombstones)
+        try Self.adjustCounter(&self.sizeBytes, by: deltas.size)
         self.digest.add(deltas.hash, at: self.digest.bucket(of: key.token))
     }
 
-    static func move(_ total: inout UInt64, by delta: Int) throws(StoreError) {
+    static func adjustCounter(_ total: inout UInt64, by delta: Int) throws(StoreError) {
         let (sum, overflow) =
             delta >= 0
             ? total.addingReportingOverflow(UInt64(delta))

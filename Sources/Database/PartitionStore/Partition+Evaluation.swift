@@ -3,26 +3,28 @@ public import Expressions
 public import GlobalReplication
 public import Primitives
 
-/// One write of a client, with its key and expressions parsed and checked against the schema.
+/// A client's write, with its key and expressions parsed and validated against the schema.
 public struct WriteRequest: Sendable {
     public enum Action: Sendable {
         case put(Item)
-        /// Without an expression, an item that does not exist begins with its key and one that
-        /// does stays as it is. `key` are the key attributes.
+        /// Updates the item whose key attributes are `key`.
+        ///
+        /// Without an expression, it creates a missing item from `key` and leaves an existing
+        /// item's attributes unchanged.
         case update(UpdateExpression?, key: Item)
         case delete
-        /// Nothing: the condition is all. Only in transactions.
+        /// Only checks the condition, as part of a transaction.
         case check
     }
 
     public var key: ItemKey
     public var action: Action
     public var condition: ConditionExpression?
-    /// The outcome must hold the replaced item; costs a copy of it.
+    /// Whether the outcome includes the replaced item, which costs a copy.
     public var returnsOld: Bool
-    /// The item's time to live ends here, which its stream tells.
+    /// Whether this is a TTL delete, which the stream record identifies as such.
     var isExpiry = false
-    /// The indexes whose keys it must fit, in the place of those that the partition has.
+    /// The global indexes to validate keys against, or nil to use the partition's own.
     var indexes: [IndexDefinition]?
 
     public init(
@@ -37,12 +39,12 @@ public struct WriteRequest: Sendable {
         self.returnsOld = returnsOld
     }
 
-    /// A put, or without an image a delete, that asks nothing: the writes of a batch.
+    /// Creates an unconditional put, or a delete if `image` is nil, as used by batch writes.
     public init(put image: Item?, at key: ItemKey) {
         self.init(key: key, action: image.map { .put($0) } ?? .delete, returnsOld: false)
     }
 
-    /// Whether the replaced item's image is looked at.
+    /// Whether evaluation must decode the replaced item.
     fileprivate var needsOld: Bool {
         if self.returnsOld || self.condition != nil { return true }
         if case .update = self.action { return true }
@@ -50,129 +52,138 @@ public struct WriteRequest: Sendable {
     }
 }
 
-/// Why a write cannot be carried out.
+/// The reason why a write was rejected.
 public enum WriteError: Error, Equatable, Sendable {
-    /// The condition or update does not fit the item; DynamoDB's text.
+    /// The expression cannot be applied to the item; carries DynamoDB's message.
     case expression(ExpressionError)
     /// The item would exceed ``ItemLimits/itemBytesMax``.
     case itemTooLarge
     /// An update would nest deeper than ``ItemLimits/nestingMax``.
     case itemTooDeep
-    /// A key attribute of an index would have a value that cannot be one.
-    case indexKey(IndexKeyFault, isUpdate: Bool)
+    /// An index key attribute would have an invalid value.
+    case indexKey(IndexKeyError, isUpdate: Bool)
     /// The items of the partition key would exceed ``TableDescriptor/collectionBytesMax``.
     case collectionTooLarge
-    /// A transaction is about to decide on the item.
+    /// An undecided transaction holds a write intent on the item.
     case held(by: TransactionID)
-    /// Of a transaction: a later version is there already, by a clock that is ahead.
-    case outrun
-    /// Of a transaction: so many others are undecided that this one has to wait.
-    case tooManyMarks
-    /// Of a transaction: it would write more than ``TransactionLimits/shareBytes``.
+    /// A transaction found a version with a later timestamp, from a clock that is ahead.
+    case writeTooOld
+    /// A transaction must wait because the partition has too many unresolved intents.
+    case tooManyIntents
+    /// A transaction would write more than ``TransactionLimits/shareBytes`` to this partition.
     case shareTooLarge
     case store(StoreError)
 }
 
-/// The item before and after a write; what a client asked to see is cut from these.
+/// The item before and after a write, from which the response is built.
 public struct WriteOutcome: Equatable, Sendable {
-    /// Absent too when the request did not need it.
+    /// The replaced item, or nil if there was none or the request does not need it.
     public var old: Item?
     public var new: Item?
     /// Sizes as DynamoDB counts them; zero where there is no item.
     public var oldSize = 0
     public var newSize = 0
-    /// The stamp that the write was given; nil when there was nothing to change.
-    public var stamp: Stamp?
-    /// The stamp of the item that was there; nil when there was none.
-    public var previousStamp: Stamp?
-    /// Bytes of the item collection afterwards; only in tables with local indexes.
+    /// The write's timestamp, or nil if there was nothing to change.
+    public var timestamp: HybridTimestamp?
+    /// The replaced item's timestamp, or nil if there was no item.
+    public var previousTimestamp: HybridTimestamp?
+    /// The item collection's size after the write; nil without local indexes.
     public var collectionBytes: UInt64?
-    /// What the write takes in indexes whose entries change.
+    /// The capacity consumed in each index whose entry changes.
     public var indexUnits: [IndexUnits] = []
     /// The size that the write is billed at, in a table with vector indexes.
     public internal(set) var billedBytes: Int?
-    /// The write is acknowledged and lost: a version with a greater stamp stays (wall stamps).
+    /// Whether the write is acknowledged but loses to a greater stored timestamp.
+    ///
+    /// This happens only with wall-clock timestamps.
     public var isLost = false
 }
 
-/// What a leader decided about a write.
-public enum Evaluated: Equatable, Sendable {
-    /// Answer once the proposal is applied.
+/// The leader's decision on a write.
+///
+/// A decision that read an unapplied proposal carries its log index as `dependsOn`. That proposal
+/// may still be lost, so the caller must not respond until the index is applied.
+public enum WriteEvaluation: Equatable, Sendable {
+    /// The caller appends the proposal and responds once it is applied.
     case proposal(Proposal, WriteOutcome)
-    /// Nothing to do: a delete of an item that does not exist. Answer once `dependsOn` is applied,
-    /// if it is given: the decision saw a write that may still be lost.
+    /// The write is a no-op, such as a delete of a missing item.
     case unchanged(WriteOutcome, dependsOn: UInt64?)
-    /// The condition failed against `item` with its stamp, if there is one; `dependsOn` as above.
-    case conditionFailed(item: Item?, stamp: Stamp?, dependsOn: UInt64?)
-    /// The write does not fit an item that may still be lost: an error once `dependsOn` is applied.
-    case impossible(WriteError, dependsOn: UInt64)
+    /// The condition failed against `item`, which is nil if no item exists.
+    case conditionFailed(item: Item?, timestamp: HybridTimestamp?, dependsOn: UInt64?)
+    /// The write is invalid against a version that is proposed but not yet applied.
+    case rejected(WriteError, dependsOn: UInt64)
 }
 
 extension Partition {
-    /// Decides a client's write against the latest state.
+    /// Evaluates a client's write against the latest state and builds its log command.
     ///
-    /// Stamps follow one rule, the same as for other regions' changes: a version is stored only if
-    /// its stamp is greater than that of the stored one, tombstones included. The clock observes
-    /// the replaced version first, so with hybrid stamps a local write always is. With wall stamps
-    /// it need not be: the write is then acknowledged, nothing changes, and the ledger says so.
+    /// The steps are:
+    /// 1. Reject the write if a transaction holds an intent on the key.
+    /// 2. Read the latest version, check the condition and compute the new item.
+    /// 3. Assign a timestamp and encode the command.
     ///
-    /// A delete of an item that does not exist succeeds without a trace, as in DynamoDB, in global
-    /// tables too: it has no version to replace, so there is nothing to tell other regions.
+    /// Local and replicated writes obey one rule: a version is stored only if its timestamp exceeds
+    /// that of the stored version or tombstone. A hybrid clock observes the replaced version first,
+    /// so a local write always wins. With wall-clock timestamps it can lose; it is then
+    /// acknowledged and recorded only in the conflict ledger.
     ///
-    /// - Throws: what the client is told instead of an answer.
+    /// As in DynamoDB, deleting a missing item succeeds and writes nothing. It replaces no version,
+    /// so a global table has nothing to replicate.
+    ///
+    /// - Throws: the error to return to the client.
     public func evaluate(
         _ write: WriteRequest,
         _ clocks: inout Clocks,
         _ store: any Store
-    ) throws(WriteError) -> Evaluated {
-        if !self.pending.marks.isEmpty, let mark = self.pending.marks[write.key],
+    ) throws(WriteError) -> WriteEvaluation {
+        if !self.pending.intents.isEmpty, let intent = self.pending.intents[write.key],
             self.bug != .writeIgnoresMark
         {
-            throw .held(by: mark.transaction.id)
+            throw .held(by: intent.transaction.id)
         }
-        let judged: Judged
-        switch try self.judge(write, store) {
-        case .possible(let found): judged = found
-        case .conditionFailed(let item, let stamp, let dependsOn):
-            return .conditionFailed(item: item, stamp: stamp, dependsOn: dependsOn)
-        case .impossible(let error, let dependsOn):
-            return .impossible(error, dependsOn: dependsOn)
+        let plan: WritePlan
+        switch try self.planWrite(write, store) {
+        case .accepted(let found): plan = found
+        case .conditionFailed(let item, let timestamp, let dependsOn):
+            return .conditionFailed(item: item, timestamp: timestamp, dependsOn: dependsOn)
+        case .rejected(let error, let dependsOn):
+            return .rejected(error, dependsOn: dependsOn)
         }
-        guard judged.changesItem else {
-            return .unchanged(judged.outcome, dependsOn: judged.dependsOn)
+        guard plan.changesItem else {
+            return .unchanged(plan.outcome, dependsOn: plan.dependsOn)
         }
-        var outcome = judged.outcome
-        let record = judged.replaced
-        if let record { clocks.hybrid.observe(record.stamp) }
-        var stamp =
+        var outcome = plan.outcome
+        let record = plan.replaced
+        if let record { clocks.hybrid.observe(record.timestamp) }
+        var timestamp =
             self.bug == .stampFromWallClock
-            ? Stamp(time: clocks.wall.nanoseconds, region: self.region) : clocks.issue()
-        // A wall clock that was set back can show the very time of the stored version again.
-        if stamp == record?.stamp { stamp = clocks.issue() }
-        outcome.stamp = stamp
-        if let record, stamp <= record.stamp {
+            ? HybridTimestamp(time: clocks.wall.nanoseconds, region: self.region) : clocks.nextTimestamp()
+        // A wall clock that was set back can repeat the stored version's timestamp.
+        if timestamp == record?.timestamp { timestamp = clocks.nextTimestamp() }
+        outcome.timestamp = timestamp
+        if let record, timestamp <= record.timestamp {
             outcome.isLost = true
             let lost = ItemRecord(
                 key: write.key,
-                version: VersionVector(stamp),
-                image: judged.new?.item.bytes,
+                version: VersionVector(timestamp),
+                image: plan.new?.item.bytes,
                 size: outcome.newSize
             )
-            let loss = self.conflict(
+            let loss = self.conflictRecord(
                 over: write.key,
-                loser: Contender(lost, committedAt: clocks.now),
-                winner: Contender(record),
+                loser: ConflictingWrite(lost, committedAt: clocks.now),
+                winner: ConflictingWrite(record),
                 .skewInversion,
                 clocks
             )
             return .proposal(Proposal(payload: Command.localLoss(loss).encoded), outcome)
         }
-        let version = record?.version.replaced(by: stamp) ?? VersionVector(stamp)
+        let version = record?.version.replaced(by: timestamp) ?? VersionVector(timestamp)
         do throws(WriteError) {
             let proposal = try self.proposal(
                 write.key,
                 version,
-                judged.new,
+                plan.new,
                 replacing: record,
                 clocks,
                 isExpiry: write.isExpiry,
@@ -181,40 +192,40 @@ extension Partition {
             )
             return .proposal(proposal, outcome)
         } catch {
-            guard let index = self.entry(behind: error, write.key) else { throw error }
-            return .impossible(error, dependsOn: index)
+            guard let index = self.pendingIndex(causing: error, for: write.key) else { throw error }
+            return .rejected(error, dependsOn: index)
         }
     }
 
-    /// Decides a write of a strong table, as every region does at its place in the shared log.
+    /// Evaluates a write to a strong table at its position in the shared log.
     ///
-    /// Nothing of the region goes into it: the stamp is the log's, and the `indexes` are those that
-    /// the writer's region knew.
+    /// Every region must reach the same result, so the timestamp comes from the log and `indexes`
+    /// from the writer's region.
     ///
-    /// - Throws: what the client is told instead of an answer.
+    /// - Throws: the error to return to the client.
     public func evaluate(
         shared write: WriteRequest,
-        _ stamp: Stamp,
+        _ timestamp: HybridTimestamp,
         indexes: [IndexDefinition],
         _ clocks: Clocks,
         _ store: any Store
-    ) throws(WriteError) -> Evaluated {
+    ) throws(WriteError) -> WriteEvaluation {
         var write = write
         write.indexes = indexes
-        switch try self.judge(write, store) {
-        case .conditionFailed(let item, let stamp, _):
-            return .conditionFailed(item: item, stamp: stamp, dependsOn: nil)
-        // What it rests on is committed between the regions, and cannot be lost.
-        case .impossible(let error, _): throw error
-        case .possible(let judged):
-            var outcome = judged.outcome
-            guard judged.changesItem else { return .unchanged(outcome, dependsOn: nil) }
-            outcome.stamp = stamp
+        switch try self.planWrite(write, store) {
+        case .conditionFailed(let item, let timestamp, _):
+            return .conditionFailed(item: item, timestamp: timestamp, dependsOn: nil)
+        // All earlier writes are committed across regions, so the error is final.
+        case .rejected(let error, _): throw error
+        case .accepted(let plan):
+            var outcome = plan.outcome
+            guard plan.changesItem else { return .unchanged(outcome, dependsOn: nil) }
+            outcome.timestamp = timestamp
             let proposal = try self.proposal(
                 write.key,
-                VersionVector(stamp),
-                judged.new,
-                replacing: judged.replaced,
+                VersionVector(timestamp),
+                plan.new,
+                replacing: plan.replaced,
                 clocks,
                 isExpiry: false,
                 &outcome,
@@ -224,8 +235,9 @@ extension Partition {
         }
     }
 
-    /// The log entry that may still be lost, and by which an item's collection is too large.
-    func entry(behind error: WriteError, _ key: ItemKey) -> UInt64? {
+    /// Returns the index of the unapplied proposal on which a `collectionTooLarge` error depends,
+    /// if any.
+    func pendingIndex(causing error: WriteError, for key: ItemKey) -> UInt64? {
         guard error == .collectionTooLarge,
             let index = self.pending.collections[key.partitionPrefix]?.index,
             index > self.appliedIndex
@@ -233,59 +245,59 @@ extension Partition {
         return index
     }
 
-    /// What a write would do, before it has a stamp.
-    struct Judged {
-        /// The latest version, a tombstone's too.
+    /// The effect of a valid write, before it is assigned a timestamp.
+    struct WritePlan {
+        /// The latest version, which may be a tombstone.
         var replaced: ItemRecord?
-        /// A log entry that the judgement rests on and that may still be lost.
+        /// The log index of `replaced`, if it is not yet applied and may still be lost.
         var dependsOn: UInt64?
-        /// Nil for a deletion.
+        /// The resulting item, or nil for a delete.
         var new: SizedItem?
         var outcome: WriteOutcome
 
-        /// False for a delete of what is not there.
+        /// False only if no item exists either before or after the write.
         var changesItem: Bool { self.new != nil || !(self.replaced?.isTombstone ?? true) }
     }
 
-    enum Judgement {
-        case possible(Judged)
-        case conditionFailed(item: Item?, stamp: Stamp?, dependsOn: UInt64?)
-        case impossible(WriteError, dependsOn: UInt64)
+    enum PlanResult {
+        case accepted(WritePlan)
+        case conditionFailed(item: Item?, timestamp: HybridTimestamp?, dependsOn: UInt64?)
+        case rejected(WriteError, dependsOn: UInt64)
     }
 
-    /// Holds a write against the latest state.
+    /// Checks a write's condition and limits against the latest version and computes the new item.
     ///
-    /// - Throws: what the client is told instead of an answer.
-    func judge(_ write: WriteRequest, _ store: any Store) throws(WriteError) -> Judgement {
+    /// - Throws: the error to return to the client, unless it depends on an unapplied proposal.
+    func planWrite(_ write: WriteRequest, _ store: any Store) throws(WriteError) -> PlanResult {
         precondition(self.isLeading, "only a leader decides")
         precondition(self.range.contains(write.key.bytes), "a key of another partition")
-        let (record, dependsOn) = try self.read(write.key, store)
+        let (record, dependsOn) = try self.readLatest(write.key, store)
         do throws(WriteError) {
-            return try self.judge(write, over: record, dependsOn, store)
+            return try self.planWrite(write, over: record, dependsOn: dependsOn, store)
         } catch {
             guard let dependsOn else { throw error }
-            return .impossible(error, dependsOn: dependsOn)
+            return .rejected(error, dependsOn: dependsOn)
         }
     }
 
-    private func judge(
+    private func planWrite(
         _ write: WriteRequest,
         over record: ItemRecord?,
-        _ dependsOn: UInt64?,
+        dependsOn: UInt64?,
         _ store: any Store
-    ) throws(WriteError) -> Judgement {
+    ) throws(WriteError) -> PlanResult {
         let old = write.needsOld ? record?.item : nil
         if case .put(let item) = write.action, self.isIndexed || write.indexes != nil {
             try self.checkIndexKeys(item, of: write.indexes, isUpdate: false)
         }
-        let liveStamp = record.flatMap { $0.isTombstone ? nil : $0.stamp }
+        let liveTimestamp = record.flatMap { $0.isTombstone ? nil : $0.timestamp }
         if let condition = write.condition {
             let seen = self.bug == .conditionOnStaleCopy ? self.staleCopy(write.key, store) : old
             guard condition.evaluate(on: seen) else {
-                return .conditionFailed(item: old, stamp: liveStamp, dependsOn: dependsOn)
+                return .conditionFailed(item: old, timestamp: liveTimestamp, dependsOn: dependsOn)
             }
         }
-        let new = try Self.image(of: write, over: old)
+        let new = try Self.resultingItem(of: write, over: old)
         if case .update(_?, _) = write.action, let new, self.isIndexed || write.indexes != nil {
             try self.checkIndexKeys(new.item, of: write.indexes, isUpdate: true)
         }
@@ -299,35 +311,35 @@ extension Partition {
             new: new?.item,
             oldSize: record?.size ?? 0,
             newSize: new?.size ?? 0,
-            previousStamp: liveStamp
+            previousTimestamp: liveTimestamp
         )
         if self.isIndexed {
             outcome.indexUnits = self.indexUnits(write.key, from: record?.sizedItem, to: new)
             outcome.billedBytes = self.billedBytes(from: record?.sizedItem, to: new)
         }
-        return .possible(
-            Judged(replaced: record, dependsOn: dependsOn, new: new, outcome: outcome)
+        return .accepted(
+            WritePlan(replaced: record, dependsOn: dependsOn, new: new, outcome: outcome)
         )
     }
 
-    private func read(
+    private func readLatest(
         _ key: ItemKey,
         _ store: any Store
     ) throws(WriteError) -> (record: ItemRecord?, dependsOn: UInt64?) {
         do throws(StoreError) {
-            return try self.latest(key, store)
+            return try self.latestVersion(key, store)
         } catch {
             throw .store(error)
         }
     }
 
-    /// ``Bug/conditionOnStaleCopy``: the item without what was proposed since.
+    /// Reads the item without the overlay, to inject ``Bug/conditionOnStaleCopy``.
     private func staleCopy(_ key: ItemKey, _ store: any Store) -> Item? {
         (try? self.storedRecord(key, store))??.item
     }
 
-    /// The item that a write leaves, and its size; nil for a deletion.
-    private static func image(
+    /// Returns the item after the write, with its size, or nil if no item remains.
+    private static func resultingItem(
         of write: WriteRequest,
         over old: Item?
     ) throws(WriteError) -> SizedItem? {
@@ -345,7 +357,7 @@ extension Partition {
             } catch {
                 throw .expression(error)
             }
-            // As in DynamoDB, taking away from what does not exist makes nothing.
+            // As in DynamoDB, an update that only removes attributes does not create an item.
             if old == nil, update.onlyRemoves { return nil }
             guard item.depth <= ItemLimits.nestingMax else { throw .itemTooDeep }
             return (item, try Self.checkedSize(item))
@@ -374,9 +386,9 @@ extension Partition {
             image: new?.item.bytes,
             size: new?.size ?? 0
         )
-        let kept = self.kept(record)
-        let part = try self.checkedIndexPart(key, old, kept, &outcome, store)
-        var command = self.command(
+        let kept = self.recordToStore(record)
+        let part = try self.checkedIndexInfo(key, old, kept, &outcome, store)
+        var command = self.writeCommand(
             key,
             record,
             replacing: old,
@@ -391,35 +403,35 @@ extension Partition {
             changes: [.init(key: key, record: kept, replaced: old?.bytes)],
             totals: command.totals,
             streamedAt: command.stream?.at,
-            collections: Proposal.Collection(key, part).map { [$0] } ?? []
+            collections: Proposal.CollectionSize(key, part).map { [$0] } ?? []
         )
     }
 
-    /// The record itself, or nil for a deletion that leaves no tombstone.
-    func kept(_ record: ItemRecord) -> ItemRecord? {
+    /// Returns `record`, or nil for a delete that needs no tombstone.
+    func recordToStore(_ record: ItemRecord) -> ItemRecord? {
         let leavesTombstone = self.descriptor.isGlobal || self.pending.keepsTombstones
         let isRemoval = record.isTombstone && (!leavesTombstone || self.bug == .tombstoneDropped)
         return isRemoval ? nil : record
     }
 
-    /// A new version as a log entry holds it, after changes that came to `totals`.
-    func command(
+    /// Builds the log command for a new version, given the running `totals` before it.
+    func writeCommand(
         _ key: ItemKey,
         _ record: ItemRecord,
         replacing old: ItemRecord?,
-        _ part: IndexPart?,
+        _ part: IndexWriteInfo?,
         _ totals: ChangeTotals,
         _ clocks: Clocks
     ) -> WriteCommand {
-        let kept = self.kept(record)
-        var streamed: StreamPart?
+        let kept = self.recordToStore(record)
+        var streamed: StreamWriteInfo?
         if !self.pending.streams.isEmpty, let shard = self.pending.streams.open {
-            streamed = self.streamPart(in: shard, replacing: old, by: record, clocks)
+            streamed = self.streamInfo(in: shard, replacing: old, by: record, clocks)
         }
         return WriteCommand(
             key: key,
             isRemoval: kept == nil,
-            deltas: Deltas(from: old, to: kept),
+            deltas: StatsDelta(from: old, to: kept),
             totals: totals.adding(bytes: WriteCommand.size(key, record)),
             committedAt: clocks.now,
             record: record,
@@ -428,18 +440,18 @@ extension Partition {
         )
     }
 
-    /// What the write means to the indexes, if its item collection may grow so far.
-    func checkedIndexPart(
+    /// Returns the write's index data, and rejects growth of an item collection beyond its limit.
+    func checkedIndexInfo(
         _ key: ItemKey,
         _ old: ItemRecord?,
         _ new: ItemRecord?,
         _ outcome: inout WriteOutcome,
         pending: [[UInt8]: UInt64] = [:],
         _ store: any Store
-    ) throws(WriteError) -> IndexPart? {
+    ) throws(WriteError) -> IndexWriteInfo? {
         guard self.isIndexed else { return nil }
         do throws(StoreError) {
-            let part = try self.indexPart(key, replacing: old, by: new, pending: pending, store)
+            let part = try self.indexInfo(key, replacing: old, by: new, pending: pending, store)
             outcome.collectionBytes = part?.collection
             guard let bytes = part?.collection, bytes > self.descriptor.collectionBytesMax else {
                 return part

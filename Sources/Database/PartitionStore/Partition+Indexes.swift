@@ -9,10 +9,9 @@ extension ItemRecord {
     var sizedItem: SizedItem? { self.item.map { ($0, self.size) } }
 }
 
-/// Indexes of a table, in the partitions of the table: deciding and applying.
+/// Maintains secondary indexes from a table's partitions.
 extension Partition {
-    /// The attributes that key any index; empty in tables without indexes, whose writes then do
-    /// nothing of what follows.
+    /// Returns the key attributes of all indexes; if there are none, writes skip index maintenance.
     static func indexKeyNames(
         _ locals: [IndexDefinition],
         _ globals: [MaintainedIndex]
@@ -33,13 +32,13 @@ extension Partition {
         )
     }
 
-    // MARK: Deciding
+    // MARK: Evaluation
 
-    /// Refuses an item that an index could not take.
+    /// Rejects an item with an invalid index key.
     func checkIndexKeys(_ item: Item, of given: [IndexDefinition]? = nil, isUpdate: Bool)
         throws(WriteError)
     {
-        do throws(IndexKeyFault) {
+        do throws(IndexKeyError) {
             if let given {
                 for index in given { try index.check(item) }
             } else {
@@ -51,27 +50,25 @@ extension Partition {
         }
     }
 
-    /// What a change means to the indexes; nil in tables without.
+    /// Returns the index data for a change, or nil if the table has no indexes.
     ///
-    /// Earlier changes of the same batch leave the `pending` sizes of item collections.
-    ///
-    /// - Throws: what the store answered.
-    func indexPart(
+    /// `pending` holds the item collection sizes after earlier changes of the same batch.
+    func indexInfo(
         _ key: ItemKey,
         replacing old: ItemRecord?,
         by new: ItemRecord?,
         pending: [[UInt8]: UInt64] = [:],
         _ store: any Store
-    ) throws(StoreError) -> IndexPart? {
+    ) throws(StoreError) -> IndexWriteInfo? {
         guard self.isIndexed else { return nil }
         let former = old?.item
-        var part = IndexPart(former: former.map { self.indexKeys(of: $0) })
+        var part = IndexWriteInfo(former: former.map { self.indexKeys(of: $0) })
         guard !self.descriptor.locals.isEmpty else { return part }
         let present = new?.item
         var delta = (new?.size ?? 0) - (old?.size ?? 0)
         for local in self.descriptor.locals {
             let (before, after) = (self.entrySize(local, former), self.entrySize(local, present))
-            let change = IndexPart.LocalDelta(
+            let change = IndexWriteInfo.LocalDelta(
                 items: (after == nil ? 0 : 1) - (before == nil ? 0 : 1),
                 bytes: (after ?? 0) - (before ?? 0)
             )
@@ -85,7 +82,7 @@ extension Partition {
         return part
     }
 
-    /// The bytes of a partition key's items and local entries, as of the latest state.
+    /// Returns an item collection's size, including local index entries and pending proposals.
     public func collectionBytes(
         _ prefix: [UInt8],
         _ store: any Store
@@ -108,7 +105,7 @@ extension Partition {
         for local in self.descriptor.locals {
             var present = new
             if let new, !local.hasEntry(for: new.item) { present = nil }
-            let units = local.units(from: old, to: present, schema)
+            let units = local.writeUnits(from: old, to: present, schema)
             guard units > 0 else { continue }
             found.append(IndexUnits(index: local.name, isLocal: true, units: units))
         }
@@ -122,7 +119,7 @@ extension Partition {
             var entry: ItemKey?
             if let new { entry = definition.globalKey(of: new.item, at: key) }
             let present = entry == nil ? nil : new
-            let units = definition.units(from: old, to: present, schema)
+            let units = definition.writeUnits(from: old, to: present, schema)
             guard units > 0 else { continue }
             if entry == nil, let old { entry = definition.globalKey(of: old.item, at: key) }
             var share = IndexUnits(index: definition.name, isLocal: false, units: units)
@@ -132,7 +129,7 @@ extension Partition {
         return found
     }
 
-    /// Nil when there is no entry.
+    /// Returns the size of an item's index entry, or nil if it has none.
     private func entrySize(_ index: IndexDefinition, _ item: Item?) -> Int? {
         guard let item, index.hasEntry(for: item) else { return nil }
         return index.imageSize(of: item, self.descriptor.schema)
@@ -152,7 +149,7 @@ extension Partition {
     // MARK: Applying
 
     mutating func applyIndexes(
-        _ part: IndexPart,
+        _ part: IndexWriteInfo,
         _ key: ItemKey,
         _ record: ItemRecord?,
         _ store: any Store
@@ -172,15 +169,15 @@ extension Partition {
             if let entry, let record {
                 let stored = ItemRecord(
                     key: ItemKey(trusted: entry.key),
-                    version: VersionVector(record.stamp),
+                    version: VersionVector(record.timestamp),
                     image: entry.image.bytes,
                     size: entry.image.size
                 )
                 store.put(.index, PartitionKeys.item(self.id, entry.key), stored.bytes)
             }
             let delta = part.locals[position]
-            try Self.move(&self.localCounts[position].items, by: delta.items)
-            try Self.move(&self.localCounts[position].bytes, by: delta.bytes)
+            try Self.adjustCounter(&self.localCounts[position].items, by: delta.items)
+            try Self.adjustCounter(&self.localCounts[position].bytes, by: delta.bytes)
         }
         self.dirty.insert(.locals)
         guard let bytes = part.collection else { return }
@@ -215,7 +212,7 @@ extension Partition {
         self.refreshIndexKeyNames()
     }
 
-    mutating func moveIndex(_ id: TableID, to index: UInt64) {
+    mutating func advanceIndexCursor(_ id: TableID, to index: UInt64) {
         guard let place = self.indexes.firstIndex(where: { $0.id == id }) else { return }
         self.indexes[place].cursor = max(self.indexes[place].cursor, index)
         self.indexes[place].isBackfilled = true
@@ -231,7 +228,7 @@ extension Partition {
 
     // MARK: Commands
 
-    /// The command from which on the partition keeps up an index.
+    /// Returns a proposal to start maintaining a global index.
     public func proposal(
         starting id: TableID,
         _ definition: IndexDefinition,
@@ -244,7 +241,7 @@ extension Partition {
         )
     }
 
-    /// The command that records how far an index is, and so that it is backfilled.
+    /// Returns a proposal that advances an index's cursor and records it as backfilled.
     public func proposal(movingIndex id: TableID, to index: UInt64) -> Proposal {
         Proposal(payload: Command.indexMoved(id, upTo: index).encoded)
     }
@@ -253,62 +250,62 @@ extension Partition {
         Proposal(payload: Command.indexDropped(id).encoded, droppedIndex: id)
     }
 
-    /// Whether the index is kept up, or is about to be.
-    public func maintains(_ id: TableID) -> Bool { self.pending.indexes.contains { $0.id == id } }
+    /// Whether the index is maintained, counting pending proposals.
+    public func maintainsIndex(_ id: TableID) -> Bool { self.pending.indexes.contains { $0.id == id } }
 
-    /// Whether each index that is kept up has a stream.
-    public func isKeptUp(_ hasStream: (TableID) -> Bool) -> Bool {
-        self.indexes.allSatisfy { !self.maintains($0.id) || hasStream($0.id) }
+    /// Whether every maintained index has a stream that delivers its changes.
+    public func allIndexesHaveStreams(_ hasStream: (TableID) -> Bool) -> Bool {
+        self.indexes.allSatisfy { !self.maintainsIndex($0.id) || hasStream($0.id) }
     }
 }
 
 extension IndexDefinition {
-    /// An entry that moves is removed and made; `new` is nil where it has no entry.
-    fileprivate func units(from old: SizedItem?, to new: SizedItem?, _ table: KeySchema) -> Int {
+    /// Returns a change's write units; a key change costs a delete and a put.
+    ///
+    /// `new` must be nil if the new item has no entry.
+    fileprivate func writeUnits(from old: SizedItem?, to new: SizedItem?, _ table: KeySchema) -> Int {
         var after = 0
-        if let new { after = self.units(of: new, table) }
+        if let new { after = self.writeUnits(of: new, table) }
         guard let old else { return after }
         if let new, self.hasSameKey(old.item, new.item) {
             return self.hasSameImage(old.item, new.item)
-                ? 0 : max(self.units(of: old, table), after)
+                ? 0 : max(self.writeUnits(of: old, table), after)
         }
-        return self.hasEntry(for: old.item) ? self.units(of: old, table) + after : after
+        return self.hasEntry(for: old.item) ? self.writeUnits(of: old, table) + after : after
     }
 
-    /// One for each KB; an entry holds no more than its item.
-    private func units(of version: SizedItem, _ table: KeySchema) -> Int {
+    /// Returns one unit per KB of the entry, which is never larger than its item.
+    private func writeUnits(of version: SizedItem, _ table: KeySchema) -> Int {
         version.size <= 1_024 ? 1 : (self.imageSize(of: version.item, table) + 1_023) / 1_024
     }
 }
 
-/// The next part of what was there when an index was made.
-public struct IndexBackfill: Equatable, Sendable {
+/// A chunk of index entries for items that predate the index.
+public struct IndexBackfillChunk: Equatable, Sendable {
     public var changes: [IndexChange] = []
-    /// Where the next part continues; nil when this is the last.
+    /// The key to resume after, or nil for the last chunk.
     public var next: ItemKey?
 }
 
 extension Partition {
-    /// Reads the next part of the stored items as entries of an index, in bounded work.
+    /// Reads the next bounded chunk of stored items as index entries.
     ///
-    /// Reads what is committed now: the caller makes sure that the store shows
-    /// ``MaintainedIndex/start``, so that what changes behind the reader is in the log after it.
-    ///
-    /// - Throws: what the store answered.
+    /// The store must have committed ``MaintainedIndex/start``, so that any change the scan misses
+    /// is in the log after it.
     public func indexBackfill(
         _ definition: IndexDefinition,
         after: ItemKey?,
         bytesMax: Int,
         recordsMax: Int = 512,
         _ store: any Store
-    ) throws(StoreError) -> IndexBackfill {
+    ) throws(StoreError) -> IndexBackfillChunk {
         var changes: [IndexChange] = []
         var bytes = 0
         let next = try self.eachRecord(after: after, recordsMax: recordsMax, store) { key, record in
             if let item = record.item, let entry = definition.globalKey(of: item, at: key) {
                 let change = IndexChange(
                     key: entry.bytes,
-                    stamp: record.stamp,
+                    timestamp: record.timestamp,
                     image: definition.image(of: item, self.descriptor.schema).bytes
                 )
                 bytes += change.size
@@ -316,13 +313,12 @@ extension Partition {
             }
             return bytes < bytesMax
         }
-        return IndexBackfill(changes: changes, next: next)
+        return IndexBackfillChunk(changes: changes, next: next)
     }
 
-    /// What the stored items ought to have made of an index: the number of entries, and the sum of
-    /// their hashes, as the digests of the index's partitions show it once all is in.
+    /// Computes the entry count and digest sum that a caught-up index should have for these items.
     ///
-    /// Costs a scan: for checks.
+    /// This scans the partition and is meant for verification.
     public func expectedEntries(
         of definition: IndexDefinition,
         _ store: any Store
@@ -333,18 +329,18 @@ extension Partition {
             if let item = record.item, let entry = definition.globalKey(of: item, at: key) {
                 let image = definition.image(of: item, self.descriptor.schema).bytes
                 count += 1
-                sum &+= ItemRecord.hash(entry.bytes, record.stamp, image)
+                sum &+= ItemRecord.hash(entry.bytes, record.timestamp, image)
             }
             return true
         }
         return (count, sum)
     }
 
-    /// Compares every local entry with the items, and counts and collection sizes with both.
+    /// Verifies local index entries, counts and collection sizes against the items.
     ///
-    /// Costs a scan of everything; after the turn was committed.
+    /// This scans the partition. Call it after the turn is committed.
     ///
-    /// - Returns: what does not hold; empty when all is well.
+    /// - Returns: a description of each mismatch.
     func localIndexViolations(_ store: any Store) throws(StoreError) -> [String] {
         guard !self.descriptor.locals.isEmpty else { return [] }
         var wanted: [[UInt8]: UInt64] = [:]
@@ -355,7 +351,7 @@ extension Partition {
             var bytes = UInt64(record.size)
             for (position, local) in self.descriptor.locals.enumerated() {
                 guard let entry = self.localEntry(local, position, item, key) else { continue }
-                wanted[entry.key] = ItemRecord.hash(entry.key, record.stamp, entry.image.bytes)
+                wanted[entry.key] = ItemRecord.hash(entry.key, record.timestamp, entry.image.bytes)
                 counts[position].items += 1
                 counts[position].bytes += UInt64(entry.image.size)
                 bytes += UInt64(entry.image.size)
@@ -365,7 +361,7 @@ extension Partition {
         }
         var wrong: [String] = []
         let (from, to) = (PartitionKeys.prefix(self.id), PartitionKeys.end(self.id))
-        try store.each(.index, from: from, to: to) { (key, value) throws(StoreError) in
+        try store.forEach(.index, from: from, to: to) { (key, value) throws(StoreError) in
             let place = Array(UnsafeRawBufferPointer(rebasing: key[8...]))
             if place[0] == 0 {
                 var reader = ByteReader(Array(value))

@@ -2,15 +2,13 @@ public import DataModel
 public import GlobalReplication
 import Primitives
 
-/// Filling a table that does not serve yet: from a backup, or from files.
+/// Bulk-loads a table from a backup or import files before it serves.
 extension Partition {
-    /// Decides that items of this partition, each key once, are to be there.
+    /// Returns a proposal that loads items with distinct keys into this partition.
     ///
-    /// They come in as another region's would, many in one entry: nothing of them is sent on, and a
-    /// region that joins later is given them with all else. Nil once a client has written here: a
-    /// part of a load that comes late must not undo that.
-    ///
-    /// - Throws: what the store answered.
+    /// The items form one remote batch, so they are not replicated; a region that joins later gets
+    /// them by backfill. Returns nil once a client has written here, so that a late chunk cannot
+    /// overwrite that write.
     public func evaluate(
         loading items: [(key: ItemKey, item: Item)],
         _ clocks: inout Clocks,
@@ -20,18 +18,18 @@ extension Partition {
         guard self.pending.totals.changes == 0 || self.bug == .lateLoadOverwrites else {
             return nil
         }
-        var winners: [RemoteCommand.Winner] = []
+        var winners: [RemoteBatchCommand.Winner] = []
         winners.reserveCapacity(items.count)
         var collections: [[UInt8]: UInt64] = [:]
         for (key, item) in items {
-            let stored = try self.latest(key, store).record
+            let stored = try self.latestVersion(key, store).record
             let record = ItemRecord(
                 key: key,
-                version: VersionVector(clocks.issue()),
+                version: VersionVector(clocks.nextTimestamp()),
                 image: item.bytes,
                 size: item.size
             )
-            let part = try self.indexPart(
+            let part = try self.indexInfo(
                 key,
                 replacing: stored,
                 by: record,
@@ -39,10 +37,10 @@ extension Partition {
                 store
             )
             if let bytes = part?.collection { collections[key.partitionPrefix] = bytes }
-            let deltas = Deltas(from: stored, to: record)
+            let deltas = StatsDelta(from: stored, to: record)
             winners.append(.init(key: key, deltas: deltas, record: record, index: part))
         }
-        let command = RemoteCommand(
+        let command = RemoteBatchCommand(
             source: self.region,
             epoch: 0,
             ordinal: 0,
@@ -53,7 +51,7 @@ extension Partition {
         return Proposal(
             payload: command.encoded,
             changes: winners.map { .init(key: $0.key, record: $0.record) },
-            collections: winners.compactMap { Proposal.Collection($0.key, $0.index) }
+            collections: winners.compactMap { Proposal.CollectionSize($0.key, $0.index) }
         )
     }
 }

@@ -2,10 +2,9 @@ import GlobalReplication
 public import Primitives
 
 extension Partition {
-    /// Puts what changed of the partition's own records into the store's batch.
+    /// Writes the partition's dirty metadata to the store's batch.
     ///
-    /// Must be called in each turn that applied something, so that items and counts are committed
-    /// together.
+    /// Call this in every turn that applied an entry, so that items and counters commit atomically.
     public mutating func persistMeta(into store: any Store) {
         guard !self.dirty.isEmpty else { return }
         if self.dirty.contains(.core) {
@@ -21,11 +20,11 @@ extension Partition {
         }
         if self.dirty.contains(.streams) { self.persist(.streams, store, self.streams.encode) }
         if self.dirty.contains(.readers) { self.persist(.readers, store, self.readers.encode) }
-        if self.dirty.contains(.succession) {
-            self.persist(.succession, store) { self.encodeSuccession(into: &$0) }
+        if self.dirty.contains(.repartition) {
+            self.persist(.repartition, store) { self.encodeRepartition(into: &$0) }
         }
         if self.dirty.contains(.archiving) {
-            // With the range, for whoever reads a copy of the store without a catalog.
+            // Include the range, because a checkpoint is read without a catalog.
             self.persist(.archiving, store) { writer in
                 self.range.encode(into: &writer)
                 self.archiving.encode(into: &writer)
@@ -59,15 +58,15 @@ extension Partition {
         store.put(.meta, PartitionKeys.meta(self.id, kind), writer.bytes)
     }
 
-    /// A partition as a store holds it; without items when the store holds nothing of it.
+    /// Loads a partition from the store, or returns an empty one if the store has no records of it.
     ///
-    /// - Throws: `corrupt` when its records cannot be read.
+    /// - Throws: `corrupt` if its metadata cannot be decoded.
     public static func restored(
         id: PartitionID,
         descriptor: TableDescriptor,
         range: KeyRange,
         region: RegionID,
-        isHeir: Bool = false,
+        isChild: Bool = false,
         from store: any Store
     ) throws(StoreError) -> Partition {
         var partition = Partition(
@@ -75,7 +74,7 @@ extension Partition {
             descriptor: descriptor,
             range: range,
             region: region,
-            isHeir: isHeir
+            isChild: isChild
         )
         var records: [(kind: UInt8, value: [UInt8])] = []
         try store.scan(
@@ -95,12 +94,12 @@ extension Partition {
                 throw .corrupt("record \(kind) of partition \(id.number)")
             }
         }
-        partition.settled = ReplicationCursor(
+        partition.storeCursor = ReplicationCursor(
             index: partition.appliedIndex,
             totals: partition.totals
         )
-        partition.showsTombstones = partition.keepsTombstones
-        try partition.restoreMarks(store)
+        partition.keepsTombstonesCommitted = partition.keepsTombstones
+        try partition.restoreIntents(store)
         return partition
     }
 
@@ -116,11 +115,11 @@ extension Partition {
         case .locals: try self.restoreLocalCounts(from: &reader)
         case .fences: self.fences = try IndexFences(from: &reader)
         case .streams: self.streams = try StreamShards(from: &reader)
-        case .readers: self.readers = try ReaderPlaces(from: &reader)
-        case .succession: try self.restoreSuccession(from: &reader)
+        case .readers: self.readers = try ReaderCheckpoints(from: &reader)
+        case .repartition: try self.restoreRepartition(from: &reader)
         case .archiving:
             _ = try KeyRange(from: &reader)
-            self.archiving = try Archiving(from: &reader)
+            self.archiving = try PartitionArchiveState(from: &reader)
         case .sharedLog: self.sharedLog = try SharedLog(from: &reader)
         case .digest, nil:
             guard kind >= PartitionKeys.Kind.digest.rawValue else {
@@ -150,17 +149,17 @@ extension Partition {
         }
     }
 
-    private func encodeSuccession(into writer: inout ByteWriter) {
+    private func encodeRepartition(into writer: inout ByteWriter) {
         writer.u8(self.stage.rawValue)
-        writer.optional(self.handover) { $1.encode(into: &$0) }
-        writer.list(self.portions) { $1.encode(into: &$0) }
+        writer.optional(self.transfer) { $1.encode(into: &$0) }
+        writer.list(self.parentTransfers) { $1.encode(into: &$0) }
     }
 
-    private mutating func restoreSuccession(from reader: inout ByteReader) throws(DecodingError) {
+    private mutating func restoreRepartition(from reader: inout ByteReader) throws(DecodingError) {
         guard let stage = Stage(rawValue: try reader.u8()) else { throw DecodingError(offset: 0) }
         self.stage = stage
-        self.handover = try reader.bool() ? try Handover(from: &reader) : nil
-        for _ in 0..<(try reader.count()) { self.portions.append(try Portion(from: &reader)) }
+        self.transfer = try reader.bool() ? try OutboundTransfer(from: &reader) : nil
+        for _ in 0..<(try reader.count()) { self.parentTransfers.append(try ParentTransferProgress(from: &reader)) }
     }
 
     private var encodedCore: [UInt8] {
@@ -189,7 +188,7 @@ extension Partition {
         self.ledger.entries = try reader.varint()
         self.ledger.concurrent = try reader.varint()
         self.ledger.skewInversions = try reader.varint()
-        self.newest = try Stamp(from: &reader)
+        self.newest = try HybridTimestamp(from: &reader)
         self.keepsTombstones = try reader.bool()
         self.streamed.bytes = try reader.varint()
         self.streamed.at = WallTime(nanoseconds: try reader.varint())

@@ -2,16 +2,16 @@ public import DataModel
 public import Expressions
 public import Primitives
 
-/// One page of a query or scan: where, how much, and what of it is wanted.
+/// A request for one page of a query or scan.
 public struct RangeRead: Sendable {
     /// The keys; a scan's token range or a query's partition key and sort-key bounds.
     public var bounds: KeyBounds
     public var reverse = false
     /// Exclusive start: the key that an earlier page ended with.
     public var after: ItemKey?
-    /// DynamoDB's `Limit`: items looked at, before the filter.
+    /// DynamoDB's `Limit`: the number of items to scan, before the filter.
     public var itemsMax = Int.max
-    /// The page ends with the item that brings the sizes of items looked at to this.
+    /// The page ends with the item at which the scanned bytes reach this limit.
     public var bytesMax = 1 << 20
     /// Records, tombstones included, that one call may touch.
     public var recordsMax = 4_096
@@ -20,8 +20,8 @@ public struct RangeRead: Sendable {
     /// Only the counts are wanted.
     public var countsOnly = false
     /// ``Space/index`` for entries of a local index.
-    public var space = Space.item
-    /// Read the items that entries of a local index belong to, for what is not projected.
+    public var space = StoreSpace.item
+    /// Whether to fetch the base item of each local index entry, for unprojected attributes.
     public var fetchesItems = false
 
     public init(bounds: KeyBounds) { self.bounds = bounds }
@@ -33,38 +33,35 @@ public struct RangeRead: Sendable {
     }
 }
 
-/// What a ``RangeRead`` found.
+/// The result of a ``RangeRead``.
 public struct Page: Equatable, Sendable {
     /// Why the page ends where it does.
     public enum End: Equatable, Sendable {
-        /// There is nothing behind it.
+        /// The range has no more records.
         case exhausted
-        /// `itemsMax`, `bytesMax` or `recordsMax`: more may follow behind ``Page/last``, however
-        /// little was found.
+        /// A limit was reached; more records may follow ``Page/last`` even if the page is empty.
         case limit
     }
 
     public var items: [Item] = []
     /// Items that passed the filter.
     public var count = 0
-    /// Items looked at.
+    /// The number of items scanned, before the filter.
     public var scannedCount = 0
-    /// The sizes of the items looked at.
+    /// The total size of the scanned items.
     public var scannedBytes = 0
-    /// Of the items that transactions made.
+    /// The origins of the matching items that transactions wrote.
     public var origins: [VersionOrigin] = []
-    /// Read units of four KB each that fetching items of local entries took.
+    /// The 4 KB blocks read to fetch the base items of local index entries.
     public var fetchedBlocks = 0
-    /// The last key looked at, tombstones' included; nil at the end.
+    /// The last key scanned, which may be a tombstone's, or nil at the end.
     public var last: ItemKey?
     public var end = End.exhausted
 }
 
 extension Partition {
 
-    /// The stored version of an item: a tombstone, too.
-    ///
-    /// - Throws: what the store answered.
+    /// Reads an item's committed version or tombstone from the store, bypassing the overlay.
     public func storedRecord(_ key: ItemKey, _ store: any Store) throws(StoreError) -> ItemRecord? {
         guard let value = try store.get(.item, PartitionKeys.item(self.id, key)) else {
             return nil
@@ -72,10 +69,9 @@ extension Partition {
         return try ItemRecord(value)
     }
 
-    /// Visits stored records in the order of their keys, tombstones too, while `hasRoom` says so.
+    /// Visits stored records and tombstones in key order until `hasRoom` returns false.
     ///
-    /// - Returns: the key after which to continue; nil at the end.
-    /// - Throws: what the store answered.
+    /// - Returns: the key to resume after, or nil at the end.
     @discardableResult
     func eachRecord(
         of keys: KeyRange? = nil,
@@ -92,7 +88,7 @@ extension Partition {
             keys?.end.map { PartitionKeys.item(self.id, $0.bytes) } ?? PartitionKeys.end(self.id)
         var next: ItemKey?
         var records = 0
-        try store.each(.item, from: from, to: to) { (stored, value) throws(StoreError) in
+        try store.forEach(.item, from: from, to: to) { (stored, value) throws(StoreError) in
             let key = PartitionKeys.itemKey(stored)
             records += 1
             if hasRoom(key, try ItemRecord(value)), records < recordsMax { return true }
@@ -103,7 +99,7 @@ extension Partition {
     }
 
     /// Reads a page, in bounded work.
-    public func page(_ read: RangeRead, _ store: any Store) throws(StoreError) -> Page {
+    public func readPage(_ read: RangeRead, _ store: any Store) throws(StoreError) -> Page {
         var reader = PageReader(read, self.id, self.descriptor.schema, store)
         let (from, to) = reader.storedBounds
         guard ByteOrder.isLess(from, to), read.itemsMax > 0 else { return Page() }
@@ -115,7 +111,7 @@ extension Partition {
     }
 }
 
-/// A page while it is being read.
+/// Accumulates a page during a store scan.
 private struct PageReader {
     let read: RangeRead
     var page = Page()
@@ -148,7 +144,7 @@ private struct PageReader {
 
     mutating func visit(_ key: UnsafeRawBufferPointer, _ value: UnsafeRawBufferPointer) -> Bool {
         do throws(StoreError) {
-            try self.take(value)
+            try self.addRecord(value)
         } catch {
             self.failure = error
             return false
@@ -164,9 +160,9 @@ private struct PageReader {
         return false
     }
 
-    private mutating func take(_ value: UnsafeRawBufferPointer) throws(StoreError) {
+    private mutating func addRecord(_ value: UnsafeRawBufferPointer) throws(StoreError) {
         guard case (var item, let size)? = try ItemRecord.item(of: value) else { return }
-        if self.read.fetchesItems { item = try self.fetched(item) }
+        if self.read.fetchesItems { item = try self.fetchBaseItem(of: item) }
         self.page.scannedCount += 1
         self.page.scannedBytes += size
         if let filter = self.read.filter, !filter.evaluate(on: item) { return }
@@ -177,7 +173,7 @@ private struct PageReader {
     }
 
     /// The item that an entry of a local index belongs to.
-    private mutating func fetched(_ entry: Item) throws(StoreError) -> Item {
+    private mutating func fetchBaseItem(of entry: Item) throws(StoreError) -> Item {
         guard let key = try? ItemKey(self.schema, from: entry) else {
             throw .corrupt("an entry of a local index without the item's key")
         }

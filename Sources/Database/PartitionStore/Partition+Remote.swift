@@ -2,61 +2,61 @@ public import DataModel
 public import GlobalReplication
 import Primitives
 
-/// What a leader decided about another region's batch.
-public enum RemoteEvaluated: Equatable, Sendable {
-    /// All of it is in; acknowledge `have`.
+/// The leader's decision on a batch from another region.
+public enum RemoteBatchEvaluation: Equatable, Sendable {
+    /// The batch is a duplicate; acknowledge `have`.
     case duplicate(have: UInt64)
-    /// Changes after `have` are missing before it.
+    /// Changes are missing between `have` and the batch.
     case gap(have: UInt64)
     /// Acknowledge the batch's last ordinal once the proposal is applied.
-    case proposal(Proposal, RemoteCounts)
-    /// A key or item of the batch is not one of this table.
+    case proposal(Proposal, RemoteBatchStats)
+    /// A key or item is invalid for this table.
     case malformed
 }
 
-/// How a batch's changes fared.
-public struct RemoteCounts: Equatable, Sendable {
+/// The results of conflict resolution for one batch.
+public struct RemoteBatchStats: Equatable, Sendable {
     public var won = 0
-    /// The stored version was newer or the same, and had seen the change or is it.
+    /// The number of changes that the stored version equals or causally follows.
     public var superseded = 0
-    /// Changes whose arrival decided a conflict, whoever won.
+    /// The number of changes that were concurrent with the stored version, whichever won.
     public var conflicts = 0
-    /// Only the changes up to this ordinal fit into one command; what follows is to be sent again.
+    /// The last ordinal that fit into the command, if the batch was cut; the source resends the
+    /// rest.
     public var cutAt: UInt64?
-    /// Of a backfill, whose changes have no ordinals, so many fit; the rest is a batch of its own.
+    /// The number of backfill changes that fit, if the batch was cut; the rest form a separate
+    /// batch.
     public var decided: Int?
-    /// It was cut because the write units that it might take were used up.
+    /// Whether the batch was cut because it exhausted its write units.
     public var isOutOfUnits = false
-    /// Of each change that was decided, unless they are a backfill.
-    public var costs: [RemoteCost] = []
+    /// The cost of each resolved change; empty for a backfill.
+    public var costs: [ReplicatedWriteCost] = []
 }
 
-/// What a change of another region takes here.
-public struct RemoteCost: Equatable, Sendable {
+/// The capacity that a replicated change consumes in this region.
+public struct ReplicatedWriteCost: Equatable, Sendable {
     public var key: ItemKey
-    /// The larger of the stored item and the one that takes its place.
+    /// The larger of the old and new item sizes.
     public var bytes: Int
     public var indexes: [IndexUnits] = []
 }
 
 extension Partition {
-    /// Decides a batch of another region's changes against the latest state.
+    /// Resolves a batch from another region against the latest state, by last writer wins.
     ///
-    /// A change wins if its stamp is greater than the stored one. If neither version had seen the
-    /// other, the loser goes into the ledger, on whichever side it is. A batch that overlaps what
-    /// came in before is decided as a whole, since deciding twice changes nothing. The answers'
-    /// `have` counts applied changes only: what is merely proposed may still be lost.
+    /// A change wins if its timestamp exceeds the stored one. If the two versions are concurrent,
+    /// the loser is recorded in the conflict ledger. Resolution is idempotent, so a batch may
+    /// overlap earlier ones. The returned `have` counts only applied changes, because proposals may
+    /// still be lost.
     ///
-    /// The clock observes the winners' stamps. The batch is cut behind the change that takes the
-    /// last of `unitsMax` write units.
-    ///
-    /// - Throws: what the store answered.
+    /// The clock observes the incoming timestamps. The batch is cut after the change that exhausts
+    /// `unitsMax` write units.
     public func evaluate(
         _ batch: ChangeBatch,
         unitsMax: Int = .max,
         _ clocks: inout Clocks,
         _ store: any Store
-    ) throws(StoreError) -> RemoteEvaluated {
+    ) throws(StoreError) -> RemoteBatchEvaluation {
         precondition(self.isLeading, "only a leader decides")
         let have = self.inbound.ordinal(source: batch.source, epoch: batch.epoch)
         var ordinal: UInt64 = 0
@@ -75,10 +75,10 @@ extension Partition {
             }
         case .backfill: break
         case .backfilled(let upTo): ordinal = upTo
-        case .question: preconditionFailure("a question is answered, not taken in")
+        case .query: preconditionFailure("a question is answered, not taken in")
         }
-        var decision = RemoteDecision(
-            command: RemoteCommand(
+        var builder = RemoteBatchBuilder(
+            command: RemoteBatchCommand(
                 source: batch.source,
                 epoch: batch.epoch,
                 range: batch.range,
@@ -92,22 +92,22 @@ extension Partition {
             unitsMax: unitsMax,
             clocks: clocks
         )
-        decision.reserve(batch.changes.count)
-        guard try self.decide(batch, &decision, &clocks, store) else { return .malformed }
+        builder.reserve(batch.changes.count)
+        guard try self.resolveBatch(batch, &builder, &clocks, store) else { return .malformed }
         return .proposal(
             Proposal(
-                payload: decision.command.encoded,
-                changes: decision.changes,
-                inbound: decision.command.cursor,
-                streamedAt: decision.command.winners.last?.stream?.at,
-                collections: decision.resized
+                payload: builder.command.encoded,
+                changes: builder.changes,
+                inbound: builder.command.cursor,
+                streamedAt: builder.command.winners.last?.stream?.at,
+                collections: builder.resized
             ),
-            decision.counts
+            builder.counts
         )
     }
 
-    /// The key of the first change of a batch that is this partition's and not yet decided.
-    public func firstUndecided(of batch: ChangeBatch) -> ItemKey? {
+    /// Returns the key of the batch's first change that is in this partition and not yet resolved.
+    public func firstUnresolvedKey(of batch: ChangeBatch) -> ItemKey? {
         let decided = self.pending.inbound[batch.source, batch.epoch]
         return batch.changes.first {
             $0.key.count >= ItemKey.bytesMin && self.range.contains($0.key)
@@ -115,84 +115,84 @@ extension Partition {
         }.map { ItemKey(trusted: $0.key) }
     }
 
-    /// Decides the changes that one command can hold; false when one of them is malformed.
-    private func decide(
+    /// Resolves as many changes as fit into one command; returns false if one is malformed.
+    private func resolveBatch(
         _ batch: ChangeBatch,
-        _ decision: inout RemoteDecision,
+        _ builder: inout RemoteBatchBuilder,
         _ clocks: inout Clocks,
         _ store: any Store
     ) throws(StoreError) -> Bool {
         let decided =
-            batch.copiesItems ? nil : self.pending.inbound.position(batch.source, batch.epoch)
-        for (place, change) in batch.changes.enumerated() {
+            batch.copiesItems ? nil : self.pending.inbound.position(source: batch.source, epoch: batch.epoch)
+        for (position, change) in batch.changes.enumerated() {
             guard change.key.count >= ItemKey.bytesMin, batch.range.contains(change.key) else {
                 return false
             }
-            // Another partition here takes it.
+            // The key belongs to another partition of this region.
             guard self.range.contains(change.key) else { continue }
             if let decided,
                 self.pending.inbound.entries[decided].includes(change.ordinal, of: change.key)
             {
-                decision.counts.superseded += 1
+                builder.counts.superseded += 1
                 continue
             }
             guard let key = try? ItemKey(validating: change.key, self.descriptor.schema),
-                batch.extent.isBackfill || change.version.stamp.region == batch.source
+                batch.extent.isBackfill || change.version.timestamp.region == batch.source
             else { return false }
-            guard try self.decide(change, key, &decision, store) else { return false }
-            clocks.hybrid.observe(change.version.stamp)
+            guard try self.resolveChange(change, key, &builder, store) else { return false }
+            clocks.hybrid.observe(change.version.timestamp)
             if change.committedAt > .zero {
-                decision.command.committedAt.append(change.committedAt)
-                if !change.covered.isEmpty { decision.command.transactions += change.covered }
+                builder.command.committedAt.append(change.committedAt)
+                if !change.coalescedTransactions.isEmpty { builder.command.transactions += change.coalescedTransactions }
                 if let transaction = change.transaction {
-                    decision.command.transactions.append(transaction)
+                    builder.command.transactions.append(transaction)
                 }
             }
-            guard decision.isFull, place < batch.changes.count - 1 else { continue }
+            guard builder.isFull, position < batch.changes.count - 1 else { continue }
             if batch.extent.isBackfill {
-                decision.command.ordinal = 0
-                decision.counts.decided = place + 1
+                builder.command.ordinal = 0
+                builder.counts.decided = position + 1
                 break
             }
-            guard change.ordinal < decision.command.ordinal else { continue }
-            if self.bug == .throttledChangesDropped, decision.unitsLeft <= 0 { break }
-            decision.command.ordinal = change.ordinal
-            decision.counts.cutAt = change.ordinal
-            decision.counts.isOutOfUnits = decision.unitsLeft <= 0
+            guard change.ordinal < builder.command.ordinal else { continue }
+            if self.bug == .throttledChangesDropped, builder.unitsLeft <= 0 { break }
+            builder.command.ordinal = change.ordinal
+            builder.counts.cutAt = change.ordinal
+            builder.counts.isOutOfUnits = builder.unitsLeft <= 0
             break
         }
         return true
     }
 
-    /// Last writer wins: the greater stamp.
-    private func loses(_ stamp: Stamp, to stored: Stamp, isBackfill: Bool) -> Bool {
-        if self.bug == .tieByArrival { return stamp.time < stored.time || stamp == stored }
-        if self.bug == .backfillOverwrites, isBackfill { return stamp == stored }
-        return stamp <= stored
+    /// Whether a change loses to the stored version; only a greater timestamp wins.
+    private func loses(_ timestamp: HybridTimestamp, to stored: HybridTimestamp, isBackfill: Bool) -> Bool {
+        if self.bug == .tieByArrival { return timestamp.time < stored.time || timestamp == stored }
+        if self.bug == .backfillOverwrites, isBackfill { return timestamp == stored }
+        return timestamp <= stored
     }
 
-    /// Decides one change; false when its item is not one of this table.
-    private func decide(
+    /// Resolves one change; returns false if its item is invalid for this table.
+    private func resolveChange(
         _ change: RemoteChange,
         _ key: ItemKey,
-        _ decision: inout RemoteDecision,
+        _ builder: inout RemoteBatchBuilder,
         _ store: any Store
     ) throws(StoreError) -> Bool {
         let stored: ItemRecord?
-        if let decided = decision.latest(key) {
+        if let decided = builder.latest(key) {
             stored = decided
         } else {
-            stored = try self.latest(key, store).record
+            stored = try self.latestVersion(key, store).record
         }
-        let isBackfill = decision.isBackfill
-        if let stored, self.loses(change.version.stamp, to: stored.stamp, isBackfill: isBackfill) {
+        let isBackfill = builder.isBackfill
+        if let stored, self.loses(change.version.timestamp, to: stored.timestamp, isBackfill: isBackfill) {
             if change.version.isConcurrent(with: stored.version) {
-                decision.enter(key, loser: .init(change), winner: .init(stored), self)
+                builder.addConflict(key, loser: .init(change), winner: .init(stored), self)
             } else {
-                decision.counts.superseded += 1
+                builder.counts.superseded += 1
             }
-            // As a write whose condition fails.
-            decision.charge(RemoteCost(key: key, bytes: stored.size))
+            // Charge a losing change like a write whose condition fails.
+            builder.charge(ReplicatedWriteCost(key: key, bytes: stored.size))
             return true
         }
         var size = 0
@@ -203,7 +203,7 @@ extension Partition {
             size = item.size
         }
         if let stored, change.version.isConcurrent(with: stored.version) {
-            decision.enter(key, loser: .init(stored), winner: .init(change), self)
+            builder.addConflict(key, loser: .init(stored), winner: .init(change), self)
         }
         let record = ItemRecord(
             key: key,
@@ -212,26 +212,26 @@ extension Partition {
             size: size,
             transaction: change.transaction
         )
-        decision.counts.won += 1
-        var cost = RemoteCost(key: key, bytes: max(size, stored?.size ?? 0))
+        builder.counts.won += 1
+        var cost = ReplicatedWriteCost(key: key, bytes: max(size, stored?.size ?? 0))
         if self.isIndexed, !isBackfill {
             cost.indexes = self.indexUnits(key, from: stored?.sizedItem, to: record.sizedItem)
             cost.bytes =
                 self.billedBytes(from: stored?.sizedItem, to: record.sizedItem) ?? cost.bytes
         }
-        decision.charge(cost)
-        let part = try self.indexPart(
+        builder.charge(cost)
+        let part = try self.indexInfo(
             key,
             replacing: stored,
             by: record,
-            pending: decision.collections,
+            pending: builder.collections,
             store
         )
-        var streamed: StreamPart?
+        var streamed: StreamWriteInfo?
         if let shard = self.pending.streams.open, self.bug != .streamMissesRemote {
-            streamed = self.streamPart(in: shard, replacing: stored, by: record, decision.clocks)
+            streamed = self.streamInfo(in: shard, replacing: stored, by: record, builder.clocks)
         }
-        decision.win(key, record, over: stored, part, streamed)
+        builder.addWinner(key, record, over: stored, part, streamed)
         return true
     }
 }
@@ -246,43 +246,44 @@ extension ChangeBatch {
 extension ChangeBatch.Extent {
     fileprivate var isBackfill: Bool {
         switch self {
-        case .following, .question: false
+        case .following, .query: false
         case .backfill, .backfilled: true
         }
     }
 }
 
-/// A batch while it is being decided.
-private struct RemoteDecision {
-    var command: RemoteCommand
+/// Accumulates the log command for a remote batch during conflict resolution.
+private struct RemoteBatchBuilder {
+    var command: RemoteBatchCommand
     let isBackfill: Bool
     let clocks: Clocks
-    var counts = RemoteCounts()
+    var counts = RemoteBatchStats()
     private(set) var unitsLeft: Int
-    /// What the command holds by now, but for the parts of fixed size: the ledger's images and
-    /// former index keys can make it many times the batch.
+    /// The size of the command's variable-length data so far.
+    ///
+    /// Replaced images and index keys can make a command many times larger than its batch.
     private var bytes = 0
     private var ledgerBytes = 0
     /// Sizes of item collections after the batch's changes so far.
     private(set) var collections: [[UInt8]: UInt64] = [:]
-    /// Of the winners, by their keys.
-    private var places = KeyPlaces()
+    /// The position of each key's latest winner.
+    private var positions = KeyPositions()
     /// The overlay's change for each winner, with the version that it replaces.
     private(set) var changes: [Proposal.Change] = []
     /// The collection size after each winner that has one.
-    private(set) var resized: [Proposal.Collection] = []
+    private(set) var resized: [Proposal.CollectionSize] = []
 
-    init(command: RemoteCommand, isBackfill: Bool, unitsMax: Int, clocks: Clocks) {
+    init(command: RemoteBatchCommand, isBackfill: Bool, unitsMax: Int, clocks: Clocks) {
         self.unitsLeft = unitsMax
         self.command = command
         self.isBackfill = isBackfill
         self.clocks = clocks
     }
 
-    /// Images for the ledger in one command.
+    /// The budget for conflict images in one command.
     private static let ledgerBytesMax = 1 << 20
-    /// Beyond this the rest of the batch waits for the next command; well below what one may have,
-    /// since a single item can be large.
+    /// The size at which the batch is cut, well below the entry limit to leave room for one large
+    /// item.
     private static let bytesMax = 4 << 20
 
     var isFull: Bool { self.bytes > Self.bytesMax || self.unitsLeft <= 0 }
@@ -297,41 +298,41 @@ private struct RemoteDecision {
         self.changes.reserveCapacity(count)
     }
 
-    mutating func charge(_ cost: RemoteCost) {
+    mutating func charge(_ cost: ReplicatedWriteCost) {
         guard !self.isBackfill else { return }
         self.counts.costs.append(cost)
-        // Of the table with its local indexes, or of the global one that it costs most.
+        // Charge the larger of the table with its local indexes and the costliest global index.
         let own = cost.indexes.reduce(max(1, (cost.bytes + 1_023) / 1_024)) {
             $0 + ($1.isLocal ? $1.units : 0)
         }
         self.unitsLeft -= cost.indexes.reduce(own) { max($0, $1.units) }
     }
 
-    /// What an earlier change of the same batch left.
+    /// Returns the version that an earlier change in this batch wrote, if any.
     func latest(_ key: ItemKey) -> ItemRecord? {
-        self.places[key].map { self.command.winners[$0].record }
+        self.positions[key].map { self.command.winners[$0].record }
     }
 
-    mutating func win(
+    mutating func addWinner(
         _ key: ItemKey,
         _ record: ItemRecord,
         over old: ItemRecord?,
-        _ part: IndexPart?,
-        _ streamed: StreamPart?
+        _ part: IndexWriteInfo?,
+        _ streamed: StreamWriteInfo?
     ) {
-        self.places.append(key)
+        self.positions.append(key)
         self.changes.append(.init(key: key, record: record, replaced: old?.bytes))
         self.bytes += key.bytes.count + record.imageSize
         self.bytes += part?.former?.bytes.count ?? 0
         self.bytes += streamed?.former?.size ?? 0
-        if let collection = Proposal.Collection(key, part) {
+        if let collection = Proposal.CollectionSize(key, part) {
             self.collections[collection.prefix] = collection.bytes
             self.resized.append(collection)
         }
         self.command.winners.append(
             .init(
                 key: key,
-                deltas: Deltas(from: old, to: record),
+                deltas: StatsDelta(from: old, to: record),
                 record: record,
                 index: part,
                 stream: streamed
@@ -339,28 +340,29 @@ private struct RemoteDecision {
         )
     }
 
-    mutating func enter(
+    mutating func addConflict(
         _ key: ItemKey,
-        loser: Contender,
-        winner: Contender,
+        loser: ConflictingWrite,
+        winner: ConflictingWrite,
         _ partition: Partition
     ) {
         self.counts.conflicts += 1
         self.bytes += key.bytes.count + partition.descriptor.name.utf8.count
-        var record = partition.conflict(
+        var record = partition.conflictRecord(
             over: key,
             loser: loser,
             winner: winner,
             .concurrent,
             self.clocks
         )
-        record.winnerImage = self.kept(record.winnerImage)
-        record.loserImage = self.kept(record.loserImage)
+        record.winnerImage = self.imageWithinBudget(record.winnerImage)
+        record.loserImage = self.imageWithinBudget(record.loserImage)
         self.command.conflicts.append(record)
     }
 
-    /// The ledger can do without images; replication cannot do without the command.
-    private mutating func kept(_ kept: ConflictRecord.Image) -> ConflictRecord.Image {
+    /// Omits a conflict image that exceeds the budget, because an oversized command would stall
+    /// replication.
+    private mutating func imageWithinBudget(_ kept: ConflictRecord.Image) -> ConflictRecord.Image {
         guard case .item(let image) = kept else { return kept }
         guard self.ledgerBytes + image.count <= Self.ledgerBytesMax else {
             return .omitted(size: image.count)

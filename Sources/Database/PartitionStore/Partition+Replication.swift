@@ -2,15 +2,15 @@ public import DataModel
 public import GlobalReplication
 public import Primitives
 
-/// A local-origin change as the log holds it.
+/// A committed write that originated in this region.
 public struct CommittedChange: Equatable, Sendable {
     public var change: RemoteChange
     /// The partition's running totals, this change included.
     public var totals: ChangeTotals
 
-    /// The local-origin changes of a command's payload: one, or as many as a transaction wrote.
+    /// Returns the local writes in a log payload; a transaction may have several.
     ///
-    /// - Throws: `corrupt` when it cannot be read.
+    /// - Throws: `corrupt` if the payload cannot be decoded.
     public static func all(in payload: [UInt8]) throws(StoreError) -> [CommittedChange] {
         switch Command.kind(of: payload) {
         case .write, .indexedWrite, .streamedWrite, .transaction: break
@@ -48,22 +48,22 @@ extension RemoteChange {
     }
 }
 
-/// Collects the local-origin changes of committed log entries into one batch.
+/// Builds a replication batch from the local writes in committed log entries.
 ///
-/// Several changes of one key become the last of them.
+/// Changes to the same key are coalesced into the last one.
 public struct ChangeCollector: Sendable {
     public let bytesMax: Int
-    /// Everything up to here has been read.
+    /// The position of the last entry read.
     private(set) public var cursor: ReplicationCursor
     private(set) public var bytes = 0
-    /// The next change may not be sent before.
+    /// The release time of the next change, if the replication delay holds it back.
     private(set) public var heldUntil: Instant?
     /// Whether the next entry has a change that is paused.
     private(set) public var isBlocked = false
-    private let pace: Pace?
+    private let pace: DelayPolicy?
     private let previous: UInt64
     private var changes: [RemoteChange?] = []
-    private var places = KeyPlaces()
+    private var positions = KeyPositions()
 
     public enum Verdict: Sendable {
         case send
@@ -73,29 +73,29 @@ public struct ChangeCollector: Sendable {
         case hold
     }
 
-    /// What changes have to wait for.
-    public struct Pace: Sendable {
+    /// The simulated replication delay on one link at one time.
+    public struct DelayPolicy: Sendable {
         let delay: ReplicationDelay
-        let way: UInt64
+        let link: UInt64
         let now: Instant
 
-        public init(_ delay: ReplicationDelay, way: UInt64, now: Instant) {
+        public init(_ delay: ReplicationDelay, link: UInt64, now: Instant) {
             self.delay = delay
-            self.way = way
+            self.link = link
             self.now = now
         }
 
         /// Returns when a change may leave, or nil if it may leave now.
-        public func delay(ofChangeAt committedAt: Instant) -> Instant? {
+        public func releaseTime(ofChangeAt committedAt: Instant) -> Instant? {
             // A commit time in the future is from before the machine restarted.
             guard committedAt <= self.now else { return nil }
-            let release = self.delay.release(committedAt: committedAt, way: self.way)
+            let release = self.delay.releaseTime(committedAt: committedAt, link: self.link)
             return release <= self.now ? nil : release
         }
     }
 
-    /// Starts behind a cursor.
-    public init(after cursor: ReplicationCursor, bytesMax: Int, pace: Pace? = nil) {
+    /// Creates a collector for the entries after `cursor`.
+    public init(after cursor: ReplicationCursor, bytesMax: Int, pace: DelayPolicy? = nil) {
         self.pace = pace
         self.cursor = cursor
         self.previous = cursor.totals.changes
@@ -107,14 +107,13 @@ public struct ChangeCollector: Sendable {
         self.bytes >= self.bytesMax || self.heldUntil != nil || self.isBlocked
     }
 
-    /// Takes the next entry, unless it has to wait; `isDone` tells when to stop.
+    /// Collects the next log entry unless it is delayed or paused; call this until `isDone`.
     ///
-    /// - Parameters:
-    ///   - payload: nil for an entry of consensus' own.
-    ///   - index: of the entry.
-    ///   - verdict: decides on each change; nil sends all.
-    /// - Throws: `corrupt` when the entry does not continue the stream.
-    public mutating func take(
+    /// `payload` is nil for a Raft-internal entry. `verdict` filters the changes, and nil sends
+    /// all.
+    ///
+    /// - Throws: `corrupt` if the entry's ordinals are not consecutive.
+    public mutating func collect(
         _ payload: [UInt8]?,
         at index: UInt64,
         verdict: ((RemoteChange) -> Verdict)? = nil
@@ -126,7 +125,7 @@ public struct ChangeCollector: Sendable {
             self.isBlocked = true
             return
         }
-        if let pace, let release = pace.delay(ofChangeAt: changes[0].change.committedAt) {
+        if let pace, let release = pace.releaseTime(ofChangeAt: changes[0].change.committedAt) {
             self.heldUntil = release
             return
         }
@@ -144,12 +143,12 @@ public struct ChangeCollector: Sendable {
 
     private mutating func append(_ change: consuming RemoteChange) {
         let key = ItemKey(trusted: change.key)
-        if let place = self.places[key], let former = self.changes[place] {
+        if let position = self.positions[key], let former = self.changes[position] {
             self.bytes -= former.size
-            self.changes[place] = nil
-            change.covered = former.covered + (former.transaction.map { [$0] } ?? [])
+            self.changes[position] = nil
+            change.coalescedTransactions = former.coalescedTransactions + (former.transaction.map { [$0] } ?? [])
         }
-        self.places.append(key)
+        self.positions.append(key)
         self.bytes += change.size
         self.changes.append(change)
     }
@@ -172,27 +171,27 @@ public struct ChangeCollector: Sendable {
     }
 }
 
-/// A region that has a table since some change.
-public struct Membership: Equatable, Sendable {
+/// A replica's region and the timestamp at which it joined the table.
+public struct ReplicaMembership: Equatable, Sendable {
     public var region: RegionID
-    public var joined: Stamp
+    public var joined: HybridTimestamp
 
-    public init(_ region: RegionID, since joined: Stamp) {
+    public init(_ region: RegionID, since joined: HybridTimestamp) {
         self.region = region
         self.joined = joined
     }
 
-    /// Whether it made a version as the member that it is now: of an earlier time here it knows
-    /// nothing any more.
-    func made(_ stamp: Stamp) -> Bool {
-        stamp.region == self.region && stamp.time >= self.joined.time
+    /// Whether the region wrote a version since it last joined; it no longer has its earlier
+    /// writes.
+    func wroteVersion(_ timestamp: HybridTimestamp) -> Bool {
+        timestamp.region == self.region && timestamp.time >= self.joined.time
     }
 }
 
-/// A part of a partition's records, on their way to a region that joined the table.
+/// A chunk of a partition's records for backfilling a new replica.
 public struct BackfillChunk: Equatable, Sendable {
     public var changes: [RemoteChange] = []
-    /// Where the next part continues; nil when this is the last.
+    /// The key to resume after, or nil for the last chunk.
     public var next: ItemKey?
 }
 
@@ -202,26 +201,22 @@ extension Partition {
         Proposal(payload: Command.cursorMoved(cursor).encoded)
     }
 
-    /// Reads the next part of the stored records, tombstones included, as changes.
+    /// Reads the next chunk of stored records and tombstones as changes.
     ///
-    /// Versions keep their stamps, so what the destination got otherwise meanwhile is not undone.
-    ///
-    /// A part ends at so many bytes, or so many records when few qualify; versions that `others`
-    /// made since they joined are left out. It reads what is committed now: the items that change
-    /// behind it follow as ordinary changes.
-    ///
-    /// - Throws: what the store answered.
+    /// Versions keep their timestamps, so they cannot overwrite newer ones at the destination.
+    /// Versions that `others` wrote since joining are skipped. A chunk ends at `bytesMax` bytes or
+    /// `recordsMax` scanned records. Writes that the scan misses follow through normal replication.
     public func backfillChunk(
         after: ItemKey?,
         bytesMax: Int,
         recordsMax: Int = 4_096,
-        besides others: [Membership],
+        besides others: [ReplicaMembership],
         _ store: any Store
     ) throws(StoreError) -> BackfillChunk {
         var changes: [RemoteChange] = []
         var bytes = 0
         let next = try self.eachRecord(after: after, recordsMax: recordsMax, store) { key, record in
-            if !others.contains(where: { $0.made(record.stamp) }) {
+            if !others.contains(where: { $0.wroteVersion(record.timestamp) }) {
                 let change = RemoteChange(key, record, ordinal: 0, committedAt: .zero)
                 bytes += change.size
                 changes.append(change)
@@ -233,25 +228,19 @@ extension Partition {
 
     // MARK: Tombstones
 
-    /// The command from which on deletions leave tombstones; nil when it is in the log, or about to
-    /// be.
+    /// A proposal that makes deletes leave tombstones, or nil if one is already proposed or
+    /// applied.
     public var tombstoneProposal: Proposal? {
         guard !self.pending.keepsTombstones else { return nil }
         return Proposal(payload: Command.tombstonesKept.encoded, keepsTombstones: true)
     }
 
-    /// Looks for tombstones that nobody needs and makes the command that drops them.
+    /// Scans at most `recordsMax` records and proposes dropping the tombstones older than `before`.
     ///
-    /// A tombstone is needed while an older version of its item may still arrive: from a region
-    /// whose changes up to the tombstone's time are not all in. The caller knows how far that is.
-    /// Dropped too early, a late write would bring the item back, in this region alone.
+    /// The caller must ensure that all other regions' changes up to `before` have arrived.
+    /// Otherwise a late write could resurrect a deleted item in this region alone.
     ///
-    /// One call touches `recordsMax` records from behind `after`, and takes tombstones with a stamp
-    /// time below `before`.
-    ///
-    /// - Returns: the command, nil when there is nothing to drop, and where to continue, nil at the
-    ///   end.
-    /// - Throws: what the store answered.
+    /// - Returns: the proposal, if any, and the key to resume after, or nil at the end.
     public func tombstonesToCollect(
         before: UInt64,
         after: ItemKey?,
@@ -261,7 +250,7 @@ extension Partition {
         precondition(self.isLeading, "only a leader decides")
         var keys: [ItemKey] = []
         let next = try self.eachRecord(after: after, recordsMax: recordsMax, store) { key, record in
-            if record.isTombstone, record.stamp.time < before, self.pending.items[key] == nil {
+            if record.isTombstone, record.timestamp.time < before, self.pending.items[key] == nil {
                 keys.append(key)
             }
             return true

@@ -5,17 +5,16 @@ public import Primitives
 /// One record of a digest bucket, for finding what two replicas disagree about.
 public struct DigestEntry: Equatable, Sendable {
     public var key: ItemKey
-    public var stamp: Stamp
-    /// What it adds to the bucket: nothing, if it is a tombstone.
+    public var timestamp: HybridTimestamp
+    /// The record's contribution to its bucket; zero for a tombstone.
     public var hash: UInt64
     public var isTombstone: Bool
 }
 
 extension Partition {
-    /// Lists the records of some keys in their order, in bounded work.
+    /// Lists at most `recordsMax` records of a key range, in key order.
     ///
-    /// - Returns: the records, and the key after which to continue, nil at the end.
-    /// - Throws: what the store answered.
+    /// - Returns: the records, and the key to resume after, or nil at the end.
     public func digestEntries(
         of keys: KeyRange,
         recordsMax: Int = 1_024,
@@ -26,7 +25,7 @@ extension Partition {
             entries.append(
                 DigestEntry(
                     key: key,
-                    stamp: record.stamp,
+                    timestamp: record.timestamp,
                     hash: record.hash,
                     isTombstone: record.isTombstone
                 )
@@ -36,9 +35,7 @@ extension Partition {
         return (entries, next)
     }
 
-    /// The ledger's entries after `number`, oldest first.
-    ///
-    /// - Throws: what the store answered.
+    /// Returns the conflict ledger's entries after `number`, oldest first.
     public func conflicts(
         after number: UInt64,
         max: Int,
@@ -47,12 +44,12 @@ extension Partition {
         var found: [(number: UInt64, record: ConflictRecord)] = []
         guard max > 0, number < .max else { return [] }
         let (from, to) = (PartitionKeys.ledger(self.id, number + 1), PartitionKeys.end(self.id))
-        try store.each(.ledger, from: from, to: to) { (key, value) throws(StoreError) in
+        try store.forEach(.ledger, from: from, to: to) { (key, value) throws(StoreError) in
             var reader = ByteReader(Array(value))
             do throws(DecodingError) {
-                var place = ByteReader(Array(key))
-                _ = try place.u64()
-                let number = UInt64(bigEndian: try place.u64())
+                var keyReader = ByteReader(Array(key))
+                _ = try keyReader.u64()
+                let number = UInt64(bigEndian: try keyReader.u64())
                 found.append((number, try ConflictRecord(from: &reader)))
                 return found.count < max
             } catch {
@@ -62,15 +59,16 @@ extension Partition {
         return found
     }
 
-    /// What does not hold of what is in memory, in words; cheap enough to ask after each step.
+    /// Returns the violated invariants of the in-memory state; cheap enough to call after every
+    /// step.
     public func checkInvariants() -> [String] {
-        var broken = BrokenInvariants()
+        var broken = InvariantViolations()
         self.pending.checkInvariants(against: self, &broken)
         broken.expect(
-            self.settled.index <= self.appliedIndex,
+            self.storeCursor.index <= self.appliedIndex,
             "the store shows what is not applied"
         )
-        broken.expect(self.settled.totals <= self.totals, "the store counts what is not applied")
+        broken.expect(self.storeCursor.totals <= self.totals, "the store counts what is not applied")
         broken.expect(
             self.ledger.concurrent + self.ledger.skewInversions == self.ledger.entries,
             "the ledger's counts"
@@ -82,23 +80,20 @@ extension Partition {
                 "a sealed partition has items, or others wait for its changes"
             )
         }
-        for outbound in self.outbound where !outbound.isForgotten {
+        for outbound in self.outbound where !outbound.isRemoved {
             let cursor = outbound.cursor
             broken.expect(
                 cursor.index <= self.appliedIndex && cursor.totals <= self.totals,
                 "a cursor is on record for what is not applied"
             )
         }
-        if let recorder = self.recorder { broken.add(recorder.broken, of: "stamps") }
+        if let recorder = self.recorder { broken.add(recorder.violations, of: "stamps") }
         return broken.list
     }
 
-    /// Recounts the partition from its stored records and compares.
+    /// Recomputes the counters and digest from the stored records and returns the mismatches.
     ///
-    /// Costs a scan of everything: for simulations and tests, after the turn was committed.
-    ///
-    /// - Returns: what does not hold; empty when all is well.
-    /// - Throws: what the store answered.
+    /// This scans the partition. Simulations and tests call it after the turn is committed.
     public func violations(_ store: any Store) throws(StoreError) -> [String] {
         var recount = Partition(
             id: self.id,

@@ -2,37 +2,36 @@ import DataModel
 public import GlobalReplication
 public import Primitives
 
-/// The items of one partition: what a committed command does to them, and what a leader decides
-/// before it proposes one.
+/// The replicated state machine that holds one partition's items.
 ///
-/// Decisions are taken once, at the leader, against the latest state: the store beneath an overlay
-/// of what was proposed and does not show there yet. What is proposed says what to store and by how
-/// much counts and sums change, so applying is blind: no read, one put an item. Every replica that
-/// has applied the same entries holds the same bytes.
+/// The leader evaluates each write once, against the store plus an overlay of proposals that are
+/// not yet visible there. The resulting command holds the bytes to store and the deltas of all
+/// counters. Applying it is a blind put per item, and replicas at the same log index are
+/// byte-identical.
 ///
-/// Rules for the caller:
-/// - evaluate only while leading, and after an entry of the own term was applied;
-/// - propose what an evaluation returned at once and report its index by ``proposed(_:at:)``, or
-///   forget it;
-/// - apply committed entries in order; ``persistMeta(into:)`` in the same turn;
-/// - ``turnCommitted()`` after the store's batch was committed.
+/// A turn is one iteration of the host's event loop, whose writes form one store batch. The caller
+/// drives a write through these steps:
+/// 1. Evaluate it, only as leader and only after applying an entry of the current term.
+/// 2. Append the proposal at once and call ``didPropose(_:at:)``, or discard it.
+/// 3. Apply committed entries in order, and call ``persistMeta(into:)`` in the same turn.
+/// 4. Commit the store's batch, then call ``turnCommitted()``.
 public struct Partition: Sendable {
-    /// Of all partitions that ever have a key, one at a time is open.
+    /// A partition's stage in splits and merges; at most one partition is open for any key.
     public enum Stage: UInt8, Sendable {
-        /// An heir that its parents still fill.
+        /// A child that is still receiving its parents' records.
         case inheriting
         case open
-        /// A parent: its items change no more, and are nobody's to read.
+        /// A parent that no longer serves reads or writes.
         case closed
     }
 
     public let id: PartitionID
     public let range: KeyRange
     public let region: RegionID
-    /// Where the records stand that are written in almost every turn.
+    /// The cached store keys of the metadata that almost every turn writes.
     let coreKey: [UInt8]
     let inboundKey: [UInt8]
-    /// May change while the partition lives: a table becomes global when a replica is added.
+    /// The table's description, which changes when, for example, the table becomes global.
     public var descriptor: TableDescriptor
 
     public internal(set) var appliedIndex: UInt64 = 0
@@ -40,56 +39,57 @@ public struct Partition: Sendable {
     /// The items' sizes as DynamoDB counts them.
     public internal(set) var sizeBytes: UInt64 = 0
     public internal(set) var tombstoneCount: UInt64 = 0
-    /// Deletions leave tombstones, whatever the leader knows of other regions.
+    /// Whether deletes leave tombstones even if the leader's catalog lists no other region.
     ///
-    /// Part of the log, since a leader may have an older copy of the catalog than the one before it
-    /// that began to give a new region the items: without a trace of a deletion the item would stay
-    /// there for ever.
+    /// This is replicated state because a new leader's catalog may predate a backfill that the
+    /// previous leader began. Without a tombstone, a deleted item could remain in the new region
+    /// forever.
     public internal(set) var keepsTombstones = false
-    /// The store shows no item any more that was deleted without a trace.
+    /// The value of ``keepsTombstones`` as of the last store commit.
     ///
-    /// Entries of one turn are applied before its commit: an item that the last deletion without a
-    /// tombstone removed still shows in the store until then.
-    public internal(set) var showsTombstones = false
-    /// Local-origin changes applied so far.
+    /// Until it is true, a scan may still see an item that was deleted without a tombstone earlier
+    /// in the turn.
+    public internal(set) var keepsTombstonesCommitted = false
+    /// The count and size of the applied writes that originated in this region.
     public internal(set) var totals = ChangeTotals()
-    /// The greatest stamp of all versions applied so far; those of removed items count on, so that
-    /// a leader whose clock has observed it stamps later than everything before.
-    public internal(set) var newest = Stamp.zero
-    /// What the store shows: the applied index and totals as of the last commit.
+    /// The greatest timestamp ever applied, including those of removed items.
     ///
-    /// Whoever reads items from the store and goes on with the log (a backfill) begins here.
-    public internal(set) var settled = ReplicationCursor()
+    /// A leader whose clock observes it issues timestamps above all earlier writes.
+    public internal(set) var newest = HybridTimestamp.zero
+    /// The applied index and totals as of the last store commit.
+    ///
+    /// A backfill that scans the store continues from this position in the log.
+    public internal(set) var storeCursor = ReplicationCursor()
     public internal(set) var digest: Digest
-    /// How far each other region has acknowledged, as far as that is on record; by region.
+    /// The last recorded acknowledgement of each other region, sorted by region.
     public internal(set) var outbound: [OutboundCursor] = []
     public internal(set) var inbound = InboundCursors()
-    public internal(set) var ledger = LedgerCounts()
-    /// What of the log is a stream that somebody may read.
+    public internal(set) var ledger = ConflictCounts()
+    /// The ranges of the log that are readable as stream shards.
     public internal(set) var streams = StreamShards()
-    /// How far readers of them have come that are to go on after any leader.
-    public internal(set) var readers = ReaderPlaces()
+    /// The checkpoints of stream readers, replicated so that they survive leader changes.
+    public internal(set) var readers = ReaderCheckpoints()
     /// Bytes written into shards so far, and the time of the last change there.
     var streamed: (bytes: UInt64, at: WallTime) = (0, WallTime(nanoseconds: 0))
 
-    /// The global indexes that this partition keeps up.
+    /// The global indexes that this partition maintains.
     public internal(set) var indexes: [MaintainedIndex] = []
     /// One for each local index.
     public internal(set) var localCounts: [LocalIndexCounts]
-    /// In a partition of a global index.
+    /// In an index partition, the progress of each table partition.
     var fences = IndexFences()
-    /// Keys that transactions are about to decide on.
-    var marks = Marks()
+    /// The write intents of undecided transactions.
+    var intents = WriteIntents()
     public internal(set) var stage: Stage
-    /// Of a parent.
-    public internal(set) var handover: Handover?
-    /// Of an heir, until it opens.
-    var portions: [Portion] = []
-    public internal(set) var archiving = Archiving()
+    /// In a parent, the state of the transfer to its children.
+    public internal(set) var transfer: OutboundTransfer?
+    /// In a child that is not yet open, the progress of the transfer from each parent.
+    var parentTransfers: [ParentTransferProgress] = []
+    public internal(set) var archiving = PartitionArchiveState()
     public internal(set) var sharedLog = SharedLog()
 
-    var dirty: Dirty = []
-    /// A mistake to be found; only simulations set it.
+    var dirty: DirtyMetadata = []
+    /// An injected bug, set only by simulations.
     public var bug: Bug?
     /// Present in partitions that keep a history's apply records.
     var recorder: ApplyRecorder?
@@ -97,27 +97,27 @@ public struct Partition: Sendable {
     public internal(set) var isLeading = false
     /// The state that the leader evaluates against: applied state plus its proposals.
     public internal(set) var pending = PendingState()
-    /// The attributes that key any index.
+    /// The names of all index key attributes.
     var indexKeyNames: [[UInt8]] = []
-    /// Writes of tables without indexes do nothing for them.
+    /// Whether writes must maintain any index.
     var isIndexed: Bool { !self.indexKeyNames.isEmpty }
-    /// Payloads applied in this turn: the store does not show them before its commit.
+    /// The entries applied in this turn, which are invisible in the store until it commits.
     var appliedThisTurn: [(index: UInt64, payload: [UInt8])] = []
 
-    /// Which records of the partition's own must be written.
-    struct Dirty: OptionSet {
+    /// The metadata records that ``persistMeta(into:)`` must write.
+    struct DirtyMetadata: OptionSet {
         let rawValue: UInt16
-        static let core = Dirty(rawValue: 1)
-        static let outbound = Dirty(rawValue: 2)
-        static let inbound = Dirty(rawValue: 4)
-        static let indexes = Dirty(rawValue: 8)
-        static let locals = Dirty(rawValue: 16)
-        static let fences = Dirty(rawValue: 32)
-        static let streams = Dirty(rawValue: 64)
-        static let readers = Dirty(rawValue: 128)
-        static let succession = Dirty(rawValue: 256)
-        static let archiving = Dirty(rawValue: 512)
-        static let sharedLog = Dirty(rawValue: 1_024)
+        static let core = DirtyMetadata(rawValue: 1)
+        static let outbound = DirtyMetadata(rawValue: 2)
+        static let inbound = DirtyMetadata(rawValue: 4)
+        static let indexes = DirtyMetadata(rawValue: 8)
+        static let locals = DirtyMetadata(rawValue: 16)
+        static let fences = DirtyMetadata(rawValue: 32)
+        static let streams = DirtyMetadata(rawValue: 64)
+        static let readers = DirtyMetadata(rawValue: 128)
+        static let repartition = DirtyMetadata(rawValue: 256)
+        static let archiving = DirtyMetadata(rawValue: 512)
+        static let sharedLog = DirtyMetadata(rawValue: 1_024)
     }
 
     /// A partition without items.
@@ -126,9 +126,9 @@ public struct Partition: Sendable {
         descriptor: TableDescriptor,
         range: KeyRange,
         region: RegionID,
-        isHeir: Bool = false
+        isChild: Bool = false
     ) {
-        self.stage = isHeir ? .inheriting : .open
+        self.stage = isChild ? .inheriting : .open
         self.id = id
         self.descriptor = descriptor
         self.range = range
@@ -140,30 +140,30 @@ public struct Partition: Sendable {
         self.refreshIndexKeyNames()
     }
 
-    /// How far a region has acknowledged since it joined the table; nil when that is not on record.
-    public func cursor(to destination: RegionID, since joined: Stamp) -> ReplicationCursor? {
+    /// Returns a region's last recorded acknowledgement since it joined, if any.
+    public func cursor(to destination: RegionID, since joined: HybridTimestamp) -> ReplicationCursor? {
         self.outbound.first { $0.destination == destination && $0.joined == joined }?.cursor
     }
 
     // MARK: Turns
 
-    /// The replica leads: it decides from now on.
+    /// Rebuilds the pending state from the applied state, including this turn's uncommitted writes.
     public mutating func becameLeader() {
         self.isLeading = true
         self.pending.discard()
         self.pending.rebase(on: self)
         self.refreshIndexKeyNames()
-        for (index, payload) in self.appliedThisTurn { self.pending.cover(payload, at: index) }
+        for (index, payload) in self.appliedThisTurn { self.pending.addToOverlay(payload, at: index) }
     }
 
-    /// The replica leads no more: what it proposed may be lost.
+    /// Discards the pending state, because a former leader's proposals may never commit.
     public mutating func resignedLeadership() {
         self.isLeading = false
         self.pending.discard()
     }
 
-    /// What an evaluation returned has been appended to the log.
-    public mutating func proposed(_ proposal: Proposal, at index: UInt64) {
+    /// Records a proposal appended at `index`, so that later evaluations see its effects.
+    public mutating func didPropose(_ proposal: Proposal, at index: UInt64) {
         precondition(self.isLeading, "only a leader proposes")
         self.pending.record(proposal, at: index, streamedBytes: self.streamed.bytes)
         if proposal.startedIndex != nil || proposal.droppedIndex != nil {
@@ -171,17 +171,19 @@ public struct Partition: Sendable {
         }
     }
 
-    /// The store shows everything that was applied.
+    /// Evicts the applied writes from the overlay after the store has committed them.
     public mutating func turnCommitted() {
         self.appliedThisTurn.clear()
         self.recorder?.turnCommitted()
-        self.pending.settle(through: self.appliedIndex)
-        self.settled = ReplicationCursor(index: self.appliedIndex, totals: self.totals)
-        self.showsTombstones = self.keepsTombstones
+        self.pending.evict(through: self.appliedIndex)
+        self.storeCursor = ReplicationCursor(index: self.appliedIndex, totals: self.totals)
+        self.keepsTombstonesCommitted = self.keepsTombstones
     }
 
-    /// The latest version of an item, proposed or stored, and the index it still waits for.
-    func latest(
+    /// Reads an item's latest version from the overlay, falling back to the store.
+    ///
+    /// `dependsOn` is the version's log index if it is not yet applied.
+    func latestVersion(
         _ key: ItemKey,
         _ store: any Store
     ) throws(StoreError) -> (record: ItemRecord?, dependsOn: UInt64?) {
@@ -192,12 +194,12 @@ public struct Partition: Sendable {
     }
 }
 
-/// How many conflicts a partition has decided, and which of them are still kept.
-public struct LedgerCounts: Equatable, Sendable {
-    /// Older entries are dropped.
+/// The counts of conflicts that a partition has resolved.
+public struct ConflictCounts: Equatable, Sendable {
+    /// The number of entries that the conflict ledger retains.
     public static let keptMax: UInt64 = 16_384
 
-    /// All entries ever made; the number of the last one.
+    /// The total number of entries, which is also the sequence number of the last one.
     public internal(set) var entries: UInt64 = 0
     public internal(set) var concurrent: UInt64 = 0
     public internal(set) var skewInversions: UInt64 = 0
@@ -205,7 +207,7 @@ public struct LedgerCounts: Equatable, Sendable {
     public init() {}
 }
 
-/// A command that an evaluation made, to be appended to the partition's log.
+/// An encoded command for the partition's log, with its effects on the leader's pending state.
 public struct Proposal: Equatable, Sendable {
     struct Change: Equatable, Sendable {
         var key: ItemKey
@@ -215,7 +217,7 @@ public struct Proposal: Equatable, Sendable {
     }
 
     public let payload: [UInt8]
-    /// What the overlay must show until the store does.
+    /// The item versions to keep in the overlay until they are visible in the store.
     var changes: [Change] = []
     var totals: ChangeTotals?
     var inbound: InboundCursors.Entry?
@@ -226,22 +228,22 @@ public struct Proposal: Equatable, Sendable {
     var streamedAt: WallTime?
     var streams: StreamCommand?
     /// Sizes of item collections.
-    var collections: [Collection] = []
+    var collections: [CollectionSize] = []
     var transaction: TransactionCommand?
-    var handover: HandoverCommand?
-    var inherited: Portion?
+    var transfer: TransferCommand?
+    var inherited: ParentTransferProgress?
     var archive: ArchiveCommand?
-    /// Of a part of a transaction: when its home partition decided.
+    /// For a transaction's writes, the time at which its home partition decided to commit.
     var decidedAt: WallTime?
 
     /// Whether it concerns the partition's streams alone, and none of its items.
-    public var isOfStreams: Bool { Command.isOfStreams(self.payload) }
+    public var isStreamCommand: Bool { Command.isStreamCommand(self.payload) }
 
-    struct Collection: Equatable, Sendable {
+    struct CollectionSize: Equatable, Sendable {
         var prefix: [UInt8]
         var bytes: UInt64
 
-        init?(_ key: ItemKey, _ part: IndexPart?) {
+        init?(_ key: ItemKey, _ part: IndexWriteInfo?) {
             guard let bytes = part?.collection else { return nil }
             self.prefix = key.partitionPrefix
             self.bytes = bytes

@@ -1,40 +1,41 @@
 public import DataModel
 public import Primitives
 
-/// Where a partition's records lie: every key begins with the partition's number, big-endian.
+/// Builds a partition's store keys, each prefixed with the big-endian partition number.
 public enum PartitionKeys {
     /// A partition's kinds of records in ``Space/meta``.
     enum Kind: UInt8 {
         case core = 0x01
         case outbound = 0x02
         case inbound = 0x03
-        /// The global indexes that a partition keeps up.
+        /// The global indexes that the partition maintains.
         case indexes = 0x04
-        /// What its local indexes hold.
+        /// The entry counts and sizes of its local indexes.
         case locals = 0x05
-        /// What a partition of an index has taken in.
+        /// An index partition's ``IndexFences``.
         case fences = 0x06
         case streams = 0x07
         case readers = 0x08
-        /// Of a parent or an heir.
-        case succession = 0x09
+        /// The split or merge state of a parent or child.
+        case repartition = 0x09
         /// Since format 14.
         case archiving = 0x0A
         /// Since format 15.
         case sharedLog = 0x0B
-        /// Plus the number of the bucket, up to 0x7F.
+        /// The first digest bucket; the others follow, up to 0x7F.
         case digest = 0x40
     }
 
-    /// From here on, kinds of records in ``Space/meta`` are not of partitions.
+    /// The first kind in ``StoreSpace/meta`` that is not partition metadata.
     static let firstForeignKind: UInt8 = 0x80
 
-    /// A record of a group that has no partition.
-    public static func foreign(_ group: PartitionID) -> [UInt8] {
+    /// Returns the key for the state of a Raft group that is not a data partition.
+    public static func groupRecord(_ group: PartitionID) -> [UInt8] {
         self.prefix(group) + [self.firstForeignKind]
     }
 
-    /// An entry of a strong table's shared log, in ``Space/meta`` behind all records.
+    /// Returns the key of a shared log entry, which sorts after all metadata in
+    /// ``StoreSpace/meta``.
     static func sharedEntry(_ partition: PartitionID, _ index: UInt64) -> [UInt8] {
         self.prefix(partition) + [self.firstForeignKind + 1] + self.bigEndian(index)
     }
@@ -43,7 +44,7 @@ public enum PartitionKeys {
         self.bigEndian(partition.number)
     }
 
-    /// The first key behind everything of the partition.
+    /// Returns the exclusive upper bound of the partition's keys.
     public static func end(_ partition: PartitionID) -> [UInt8] {
         self.bigEndian(partition.number + 1)
     }
@@ -60,7 +61,8 @@ public enum PartitionKeys {
         return writer.bytes
     }
 
-    /// Where the size of an item collection stands: entries of local indexes begin with 1 and more.
+    /// Returns the key of an item collection's size; it uses index number 0, which no local index
+    /// has.
     static func collection(_ partition: PartitionID, _ prefix: [UInt8]) -> [UInt8] {
         self.prefix(partition) + [0] + prefix
     }

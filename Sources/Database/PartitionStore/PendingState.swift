@@ -8,37 +8,37 @@ import Primitives
 /// commit. It is never stored. A new leader calls ``discard()`` and ``rebase(on:)``; a leader that
 /// steps down calls ``discard()``. On a follower the overlays are empty and the rest may be stale.
 public struct PendingState: Sendable {
-    // Overlays: records that the store does not show yet.
-    var items = Overlay<ItemKey, ItemRecord>()
+    // Overlays of records that are not yet visible in the store.
+    var items = PendingWriteOverlay<ItemKey, ItemRecord>()
     /// Sizes of item collections, by the partition key's prefix.
-    var collections = Overlay<[UInt8], UInt64>()
+    var collections = PendingWriteOverlay<[UInt8], UInt64>()
     /// Transaction decisions and idempotency tokens.
-    var notes = Overlay<[UInt8], [UInt8]>()
+    var transactionRecords = PendingWriteOverlay<[UInt8], [UInt8]>()
 
     // Each of these is the property of `Partition` with the same name, advanced by the proposals.
     public internal(set) var totals = ChangeTotals()
     public internal(set) var stage = Partition.Stage.open
-    public internal(set) var handover: Handover?
-    public internal(set) var archiving = Archiving()
+    public internal(set) var transfer: OutboundTransfer?
+    public internal(set) var archiving = PartitionArchiveState()
     var keepsTombstones = false
     var inbound = InboundCursors()
     var indexes: [MaintainedIndex] = []
     var fences = IndexFences()
-    var marks = Marks()
+    var intents = WriteIntents()
     var streams = StreamShards()
     var streamedAt = WallTime(nanoseconds: 0)
-    var portions: [Portion] = []
+    var parentTransfers: [ParentTransferProgress] = []
 
     // Known only to the leader.
     var tokenClaims = TokenClaims()
-    var removals = Removals()
+    var removals = RemovalTracker()
 
     /// Drops the overlays, write intents and token claims when leadership changes.
     mutating func discard() {
         self.items.removeAll()
         self.collections.removeAll()
-        self.notes.removeAll()
-        self.marks = Marks()
+        self.transactionRecords.removeAll()
+        self.intents = WriteIntents()
         self.tokenClaims = TokenClaims()
     }
 
@@ -46,73 +46,73 @@ public struct PendingState: Sendable {
     mutating func rebase(on applied: Partition) {
         self.totals = applied.totals
         self.stage = applied.stage
-        self.handover = applied.handover
+        self.transfer = applied.transfer
         self.archiving = applied.archiving
         self.keepsTombstones = applied.keepsTombstones
         self.inbound = applied.inbound
         self.indexes = applied.indexes
         self.fences = applied.fences
-        self.marks = applied.marks
+        self.intents = applied.intents
         let losesStreams = applied.bug == .streamForgottenByLeader && !applied.streams.isEmpty
         self.streams = losesStreams ? .unopened : applied.streams
         self.streamedAt = applied.streamed.at
-        self.portions = applied.portions
-        self.removals = Removals(leadingSince: applied.appliedIndex)
+        self.parentTransfers = applied.parentTransfers
+        self.removals = RemovalTracker(leadingSince: applied.appliedIndex)
     }
 
     /// Advances by a proposal that was appended to the log at `index`.
     mutating func record(_ proposal: Proposal, at index: UInt64, streamedBytes: UInt64) {
-        for place in proposal.changes.indices {
-            let key = proposal.changes[place].key
-            self.items.insert(key, proposal.changes[place].record, at: index)
+        for position in proposal.changes.indices {
+            let key = proposal.changes[position].key
+            self.items.insert(key, proposal.changes[position].record, at: index)
         }
         if let totals = proposal.totals { self.totals = totals }
         if proposal.keepsTombstones { self.keepsTombstones = true }
         if let moved = proposal.inbound { self.inbound.advance(to: moved) }
         if let fence = proposal.fence { self.fences.advance(to: fence) }
-        if let command = proposal.handover {
-            command.follow(&self.handover, at: index)
+        if let command = proposal.transfer {
+            command.apply(to: &self.transfer, at: index)
             if case .closed = command { self.stage = .closed }
         }
-        if let portion = proposal.inherited { self.portions.advance(to: portion) }
-        if let command = proposal.archive { self.archiving.follow(command, at: index) }
+        if let progress = proposal.inherited { self.parentTransfers.advance(to: progress) }
+        if let command = proposal.archive { self.archiving.apply(command, at: index) }
         if let started = proposal.startedIndex { self.indexes.append(started) }
         if let dropped = proposal.droppedIndex { self.indexes.removeAll { $0.id == dropped } }
         if let at = proposal.streamedAt { self.streamedAt = at }
         // `streamedBytes` omits writes in flight, which only delays a shard's rollover.
         if let shards = proposal.streams {
-            self.streams.follow(shards, at: index, bytes: streamedBytes)
+            self.streams.apply(shards, at: index, bytes: streamedBytes)
         }
         for collection in proposal.collections {
             self.collections.insert(collection.prefix, collection.bytes, at: index)
         }
         if let command = proposal.transaction {
-            self.marks.follow(command)
-            self.cover(command.notes, at: index)
+            self.intents.apply(command)
+            self.addToOverlay(command.records, at: index)
         }
     }
 
-    /// Drops the overlay records up to `index`, which the store now shows.
-    mutating func settle(through index: UInt64) {
-        self.items.settle(through: index)
-        self.collections.settle(through: index)
-        self.notes.settle(through: index)
+    /// Evicts the overlay records up to `index`, which are now visible in the store.
+    mutating func evict(through index: UInt64) {
+        self.items.evict(through: index)
+        self.collections.evict(through: index)
+        self.transactionRecords.evict(through: index)
     }
 
     /// Adds to the overlays a command that is applied but not yet committed to the store.
-    mutating func cover(_ payload: [UInt8], at index: UInt64) {
+    mutating func addToOverlay(_ payload: [UInt8], at index: UInt64) {
         guard let command = try? Command(payload) else {
             preconditionFailure("a command that was applied can be read again")
         }
         switch command {
-        case .write(let write): self.cover(write, at: index)
+        case .write(let write): self.addToOverlay(write, at: index)
         case .transaction(let command):
-            for write in command.writes { self.cover(write, at: index) }
-            self.cover(command.notes, at: index)
+            for write in command.writes { self.addToOverlay(write, at: index) }
+            self.addToOverlay(command.records, at: index)
         case .remoteBatch(let batch):
             for winner in batch.winners {
                 self.items.insert(winner.key, winner.record, at: index)
-                self.cover(winner.key, winner.index, at: index)
+                self.addToOverlay(winner.key, winner.index, at: index)
             }
         case .tombstonesCollected(let keys):
             for key in keys { self.items.insert(key, nil, at: index) }
@@ -123,31 +123,31 @@ public struct PendingState: Sendable {
         case .inherited(let command):
             for entry in command.entries {
                 self.items.insert(entry.key, entry.record, at: index)
-                self.cover(entry.key, entry.index, at: index)
+                self.addToOverlay(entry.key, entry.index, at: index)
             }
-            self.cover(command.tokens.notes, at: index)
-        case .handover, .cursorMoved, .tombstonesKept, .localLoss, .indexStarted, .indexMoved,
+            self.addToOverlay(command.tokens.records, at: index)
+        case .transfer, .cursorMoved, .tombstonesKept, .localLoss, .indexStarted, .indexMoved,
             .indexDropped, .streamChanged, .readerMoved, .readerGone, .archive, .sharedLog:
             break
         }
     }
 
-    private mutating func cover(_ write: WriteCommand, at index: UInt64) {
+    private mutating func addToOverlay(_ write: WriteCommand, at index: UInt64) {
         self.items.insert(write.key, write.isRemoval ? nil : write.record, at: index)
-        self.cover(write.key, write.index, at: index)
+        self.addToOverlay(write.key, write.index, at: index)
     }
 
-    private mutating func cover(_ notes: [TransactionCommand.Note], at index: UInt64) {
-        for note in notes { self.notes.insert(note.key, note.value, at: index) }
+    private mutating func addToOverlay(_ records: [TransactionCommand.RecordUpdate], at index: UInt64) {
+        for record in records { self.transactionRecords.insert(record.key, record.value, at: index) }
     }
 
-    private mutating func cover(_ key: ItemKey, _ part: IndexPart?, at index: UInt64) {
+    private mutating func addToOverlay(_ key: ItemKey, _ part: IndexWriteInfo?, at index: UInt64) {
         guard let bytes = part?.collection else { return }
         self.collections.insert(key.partitionPrefix, bytes, at: index)
     }
 
     /// Checks that a leader's pending state is not behind the applied state.
-    func checkInvariants(against applied: Partition, _ broken: inout BrokenInvariants) {
+    func checkInvariants(against applied: Partition, _ broken: inout InvariantViolations) {
         broken.add(self.items.checkInvariants(), of: "overlay")
         guard applied.isLeading else {
             return broken.expect(self.items.isEmpty, "an overlay without leadership")

@@ -1,15 +1,15 @@
 import DataModel
 
-/// Keys in byte order with their values, as a list of short sorted runs.
+/// An ordered byte map, stored as a list of short sorted runs.
 ///
-/// An insertion moves at most one run, and a copy shares all runs until one of the two changes.
-/// The first bytes of a key stand beside it as two numbers, so that a search seldom looks at the
-/// key itself: a simulated cluster spends much of its time here.
+/// An insertion shifts at most one run, and copies share runs until they are modified. Each entry
+/// caches its key's prefix as two integers, so searches rarely read the key. Simulations spend much
+/// of their time here.
 struct SortedTable {
-    /// The first sixteen bytes of a key as a number, filled up with zeros.
+    /// The first sixteen bytes of a key, zero-padded, as a big-endian number.
     ///
-    /// Where two of them differ they are in the order of their keys. Where they are equal, the
-    /// lengths decide if one key is no longer than this, and the keys themselves only if not.
+    /// Unequal prefixes order like their keys. For equal prefixes, the lengths decide unless both
+    /// keys are longer than the prefix.
     private struct Prefix {
         static let size = 16
 
@@ -22,7 +22,7 @@ struct SortedTable {
         }
 
         @inline(__always)
-        func order(_ other: Prefix) -> ScalarOrder {
+        func compare(_ other: Prefix) -> ScalarOrder {
             if self.high != other.high { return self.high < other.high ? .less : .greater }
             if self.low != other.low { return self.low < other.low ? .less : .greater }
             return .equal
@@ -39,8 +39,8 @@ struct SortedTable {
                 return UInt64(bigEndian: word) << (8 * (offset + 8 - bytes.count))
             }
             var word: UInt64 = 0
-            for place in offset..<(offset + 8) {
-                word = word << 8 | UInt64(place < bytes.count ? bytes[place] : 0)
+            for position in offset..<(offset + 8) {
+                word = word << 8 | UInt64(position < bytes.count ? bytes[position] : 0)
             }
             return word
         }
@@ -60,10 +60,10 @@ struct SortedTable {
         var isMatch = false
     }
 
-    /// Neighbouring entries, never none.
+    /// A non-empty sequence of adjacent entries.
     private struct Run {
         private(set) var entries: [Entry]
-        /// Of the last entry: to look into `entries` counts a reference, at every step of a search.
+        /// The last entry's prefix, cached to avoid retaining `entries` at every search step.
         private(set) var lastPrefix: Prefix
 
         var count: Int { self.entries.count }
@@ -102,20 +102,20 @@ struct SortedTable {
     private(set) var count = 0
 
     func value(_ key: [UInt8]) -> [UInt8]? {
-        let place = self.lowerBound(key)
-        return place.isMatch ? self.runs[place.run].entries[place.offset].value : nil
+        let position = self.lowerBound(key)
+        return position.isMatch ? self.runs[position.run].entries[position.offset].value : nil
     }
 
     /// Stores `value` without retaining it, and leaves the previous value, if any, in its place.
     mutating func put(_ key: [UInt8], taking value: inout [UInt8]) {
-        let place = self.lowerBound(key)
-        guard place.isMatch else { return self.insert(key, exchange(&value, with: []), at: place) }
-        self.runs[place.run].swapValue(at: place.offset, with: &value)
+        let position = self.lowerBound(key)
+        guard position.isMatch else { return self.insert(key, exchange(&value, with: []), at: position) }
+        self.runs[position.run].swapValue(at: position.offset, with: &value)
     }
 
     @inline(never)
-    private mutating func insert(_ key: [UInt8], _ value: consuming [UInt8], at place: Position) {
-        var place = place
+    private mutating func insert(_ key: [UInt8], _ value: consuming [UInt8], at position: Position) {
+        var position = position
         self.count += 1
         let entry = Entry(prefix: key.withUnsafeBytes { Prefix($0) }, key: key, value: value)
         if self.runs.isEmpty {
@@ -123,23 +123,23 @@ struct SortedTable {
             return
         }
         // A key between two runs goes to the end of the former.
-        if place.offset == 0, place.run > 0 {
-            place.run -= 1
-            place.offset = self.runs[place.run].count
+        if position.offset == 0, position.run > 0 {
+            position.run -= 1
+            position.offset = self.runs[position.run].count
         }
-        self.runs[place.run].insert(entry, at: place.offset)
-        guard self.runs[place.run].count > Self.runMax else { return }
-        let entries = self.runs[place.run].entries
-        self.runs[place.run] = Run(Array(entries[..<(Self.runMax / 2)]))
-        self.runs.insert(Run(Array(entries[(Self.runMax / 2)...])), at: place.run + 1)
+        self.runs[position.run].insert(entry, at: position.offset)
+        guard self.runs[position.run].count > Self.runMax else { return }
+        let entries = self.runs[position.run].entries
+        self.runs[position.run] = Run(Array(entries[..<(Self.runMax / 2)]))
+        self.runs.insert(Run(Array(entries[(Self.runMax / 2)...])), at: position.run + 1)
     }
 
     mutating func remove(_ key: [UInt8]) {
-        let place = self.lowerBound(key)
-        guard place.isMatch else { return }
+        let position = self.lowerBound(key)
+        guard position.isMatch else { return }
         self.count -= 1
-        self.runs[place.run].remove(place.offset..<place.offset + 1)
-        if self.runs[place.run].isEmpty { self.runs.remove(at: place.run) }
+        self.runs[position.run].remove(position.offset..<position.offset + 1)
+        if self.runs[position.run].isEmpty { self.runs.remove(at: position.run) }
     }
 
     mutating func removeRange(_ from: [UInt8], _ to: [UInt8]) {
@@ -168,14 +168,14 @@ struct SortedTable {
         _ visit: (UnsafeRawBufferPointer, UnsafeRawBufferPointer) -> Bool
     ) {
         if reverse { return self.scanBackwards(from: from, to: to, visit) }
-        var place = self.lowerBound(from)
-        while place.run < self.runs.count {
-            let entry = self.runs[place.run][place.offset]
+        var position = self.lowerBound(from)
+        while position.run < self.runs.count {
+            let entry = self.runs[position.run][position.offset]
             if let to, !ByteOrder.isLess(entry.key, to) { return }
-            guard Self.show(entry, visit) else { return }
-            place.offset += 1
-            if place.offset == self.runs[place.run].count {
-                place = Position(run: place.run + 1, offset: 0)
+            guard Self.visitEntry(entry, visit) else { return }
+            position.offset += 1
+            if position.offset == self.runs[position.run].count {
+                position = Position(run: position.run + 1, offset: 0)
             }
         }
     }
@@ -185,20 +185,20 @@ struct SortedTable {
         to: [UInt8]?,
         _ visit: (UnsafeRawBufferPointer, UnsafeRawBufferPointer) -> Bool
     ) {
-        var place = to.map { self.lowerBound($0) } ?? Position(run: self.runs.count, offset: 0)
+        var position = to.map { self.lowerBound($0) } ?? Position(run: self.runs.count, offset: 0)
         while true {
-            if place.offset == 0 {
-                guard place.run > 0 else { return }
-                place = Position(run: place.run - 1, offset: self.runs[place.run - 1].count)
+            if position.offset == 0 {
+                guard position.run > 0 else { return }
+                position = Position(run: position.run - 1, offset: self.runs[position.run - 1].count)
             }
-            place.offset -= 1
-            let entry = self.runs[place.run][place.offset]
+            position.offset -= 1
+            let entry = self.runs[position.run][position.offset]
             if ByteOrder.isLess(entry.key, from) { return }
-            guard Self.show(entry, visit) else { return }
+            guard Self.visitEntry(entry, visit) else { return }
         }
     }
 
-    private static func show(
+    private static func visitEntry(
         _ entry: Entry,
         _ visit: (UnsafeRawBufferPointer, UnsafeRawBufferPointer) -> Bool
     ) -> Bool {
@@ -213,15 +213,15 @@ struct SortedTable {
             self.runs.withUnsafeBufferPointer { runs in
                 let prefix = Prefix(key)
                 let (run, _) = Self.search(count: runs.count) { index in
-                    let order = runs[index].lastPrefix.order(prefix)
+                    let order = runs[index].lastPrefix.compare(prefix)
                     guard order == .equal else { return order }
-                    return Self.order(runs[index].entries[runs[index].count - 1].key, key)
+                    return Self.compare(runs[index].entries[runs[index].count - 1].key, key)
                 }
                 guard run < runs.count else { return Position(run: run, offset: 0) }
                 let (offset, isMatch) = runs[run].entries.withUnsafeBufferPointer { entries in
                     Self.search(count: entries.count) { index in
-                        let order = entries[index].prefix.order(prefix)
-                        return order == .equal ? Self.order(entries[index].key, key) : order
+                        let order = entries[index].prefix.compare(prefix)
+                        return order == .equal ? Self.compare(entries[index].key, key) : order
                     }
                 }
                 return Position(run: run, offset: offset, isMatch: isMatch)
@@ -249,7 +249,7 @@ struct SortedTable {
 
     /// Compares two keys that have the same prefix.
     @inline(__always)
-    private static func order(_ stored: [UInt8], _ key: UnsafeRawBufferPointer) -> ScalarOrder {
+    private static func compare(_ stored: [UInt8], _ key: UnsafeRawBufferPointer) -> ScalarOrder {
         guard min(stored.count, key.count) > Prefix.size else {
             return stored.count == key.count ? .equal : stored.count < key.count ? .less : .greater
         }

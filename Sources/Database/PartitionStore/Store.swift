@@ -1,20 +1,20 @@
 import Primitives
 
 /// A family of keys in a node's store; its raw value is the first byte of every stored key.
-public enum Space: UInt8, CaseIterable, Sendable {
+public enum StoreSpace: UInt8, CaseIterable, Sendable {
     /// Partitions' counters, cursors and digests.
     case meta = 1
     /// Items and tombstones.
     case item = 3
-    /// Writes that lost to a later stamp.
+    /// The conflict ledger: writes that lost to a greater timestamp.
     case ledger = 4
     /// Entries of local indexes, and the sizes of item collections.
     case index = 5
-    /// Marks that transactions have set, what was decided about them, and their clients' tokens.
+    /// Write intents, transaction decisions and idempotency tokens.
     case transaction = 6
 }
 
-/// What storage can fail with; the node decides whether to retry, reject or stop.
+/// A storage failure; the node decides whether to retry, reject or stop.
 public enum StoreError: Error, Equatable, Sendable {
     case io(String)
     case corrupt(String)
@@ -26,10 +26,10 @@ public enum StoreError: Error, Equatable, Sendable {
         }
     }
 
-    /// Something is whole by its checksum, and of a kind that this binary does not know.
+    /// Returns the error for intact data in a format that this binary does not know.
     ///
-    /// That is no damage: to begin the node anew would not help.
-    public static func later(_ what: String) -> StoreError {
+    /// It is not `corrupt`, because rebuilding the node would not help.
+    public static func newerFormat(_ what: String) -> StoreError {
         .io(
             "\(what) is of a newer Atoll (this one reads \(Formats.own.readText)); start that one"
         )
@@ -42,23 +42,17 @@ public struct SnapshotID: Hashable, Sendable {
     public init(_ number: UInt64) { self.number = number }
 }
 
-/// What can be read of a store, or of a copy of one.
+/// Read access to a store or to a checkpoint of one.
 public protocol ReadableStore: AnyObject {
     /// The committed value of a key, or nil.
-    func get(_ space: Space, _ key: [UInt8]) throws(StoreError) -> [UInt8]?
+    func get(_ space: StoreSpace, _ key: [UInt8]) throws(StoreError) -> [UInt8]?
 
-    /// Visits the committed keys in `from..<to` in ascending order, or descending when `reverse`.
+    /// Visits the committed keys in `from..<to` in ascending order, or descending if `reverse`.
     ///
-    /// - Parameters:
-    ///   - space: the family of keys.
-    ///   - from: the lowest key visited.
-    ///   - to: above the highest key visited; nil for the end of the space.
-    ///   - reverse: from the highest key down.
-    ///   - visit: takes key (without the space byte) and value, valid inside the call only; returns
-    ///     false to stop.
-    /// - Throws: what the disk answered.
+    /// A nil `to` means the end of the space. `visit` receives the key, without its space byte, and
+    /// the value, and returns false to stop. Both buffers are valid only during that call.
     func scan(
-        _ space: Space,
+        _ space: StoreSpace,
         from: [UInt8],
         to: [UInt8]?,
         reverse: Bool,
@@ -66,23 +60,24 @@ public protocol ReadableStore: AnyObject {
     ) throws(StoreError)
 }
 
-/// Where a node keeps everything that must outlive its process.
+/// A node's persistent, ordered key-value store.
 ///
-/// Writes collect in one pending batch, which the host commits once per loop turn, so that a turn
-/// costs one write (and at most one sync) however many partitions moved. Reads and scans see only
-/// what was committed: whoever needs its own pending writes keeps them in memory until then. Within
-/// the batch the order of calls holds: a later put wins over an earlier deletion of its range.
+/// Writes accumulate in one pending batch, which the host commits once per event-loop turn. A turn
+/// thus costs one write and at most one sync, however many partitions changed.
+///
+/// Reads and scans see only committed data, so a caller that needs its own pending writes must keep
+/// them in memory. A batch applies in call order: a put overrides an earlier range deletion.
 public protocol Store: ReadableStore {
-    /// Adds to the pending batch: the value of a key.
-    func put(_ space: Space, _ key: consuming [UInt8], _ value: consuming [UInt8])
+    /// Adds a put to the pending batch.
+    func put(_ space: StoreSpace, _ key: consuming [UInt8], _ value: consuming [UInt8])
 
-    /// Adds to the pending batch: the removal of a key.
-    func delete(_ space: Space, _ key: [UInt8])
+    /// Adds a delete to the pending batch.
+    func delete(_ space: StoreSpace, _ key: [UInt8])
 
-    /// Adds to the pending batch: the removal of every key in `from..<to`.
-    func deleteRange(_ space: Space, from: [UInt8], to: [UInt8])
+    /// Adds a deletion of every key in `from..<to` to the pending batch.
+    func deleteRange(_ space: StoreSpace, from: [UInt8], to: [UInt8])
 
-    /// Opens a view of what is committed now; costs resources until closed.
+    /// Opens a snapshot of the committed data, which holds resources until it is closed.
     func openSnapshot() -> SnapshotID
 
     func closeSnapshot(_ snapshot: SnapshotID)
@@ -90,7 +85,7 @@ public protocol Store: ReadableStore {
     /// As ``scan(_:from:to:reverse:_:)``, in an open snapshot.
     func scan(
         snapshot: SnapshotID,
-        _ space: Space,
+        _ space: StoreSpace,
         from: [UInt8],
         to: [UInt8]?,
         reverse: Bool,
@@ -101,25 +96,26 @@ public protocol Store: ReadableStore {
     var pendingBytes: Int { get }
 }
 
-/// A store that keeps commits in memory until it flushes them, as RocksDB does without a log of its
-/// own: a crash takes what was not flushed, and leaves the turns before it whole.
+/// A store that buffers commits in memory until it flushes, like RocksDB without a WAL.
+///
+/// A crash loses the unflushed turns and leaves all earlier turns intact.
 public protocol ItemStore: Store {
-    /// Makes the pending batch visible, as part of a turn.
+    /// Makes the pending batch visible to reads and tags it with `turn`.
     ///
-    /// On failure the batch is kept, and the same call may be repeated.
+    /// On failure the batch is kept, and the call may be retried.
     func commit(turn: UInt64) throws(StoreError)
 
-    /// The last turn of which everything is on disk; zero when there is none.
+    /// Returns the last turn that is fully on disk, or zero if there is none.
     func flushedTurn() throws(StoreError) -> UInt64
 
-    /// Begins to write to disk what is in memory.
+    /// Starts writing the buffered commits to disk.
     func flush() throws(StoreError)
 }
 
 extension ReadableStore {
     /// Scans in ascending order, and ends with the first error that `visit` throws.
-    func each(
-        _ space: Space,
+    func forEach(
+        _ space: StoreSpace,
         from: [UInt8],
         to: [UInt8],
         _ visit: (UnsafeRawBufferPointer, UnsafeRawBufferPointer) throws(StoreError) -> Bool

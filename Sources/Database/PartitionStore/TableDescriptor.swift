@@ -1,20 +1,19 @@
 public import DataModel
 public import Primitives
 
-/// What a partition needs to know of its table.
+/// The table metadata that a partition needs.
 public struct TableDescriptor: Equatable, Sendable {
     public var id: TableID
     public var name: String
     public var schema: KeySchema
-    /// Other regions hold replicas: deletes leave tombstones, so that a late older write from
-    /// elsewhere cannot bring the item back.
+    /// Whether other regions hold replicas, so that deletes need tombstones against late older
+    /// writes.
     public var isGlobal: Bool
-    /// Local indexes, the same as long as the table lives; the number of one in the keys of its
-    /// entries is its position and one.
+    /// The table's local indexes, fixed at creation; entry keys use an index's position plus one.
     public let locals: [IndexDefinition]
-    /// In a partition of a global index: that index, whose entries are its records.
+    /// The global index whose entries this partition stores, or nil in a table partition.
     public let entriesOf: IndexDefinition?
-    /// Bytes that the items and local entries of one partition key may take.
+    /// The size limit of one item collection, including its local index entries.
     public var collectionBytesMax = ItemLimits.collectionBytesMax
 
     public init(

@@ -1,13 +1,13 @@
 public import Primitives
 
-/// Who is in the cluster: the part of a topology that a core needs.
+/// The cluster's regions and nodes: the part of a topology that a node's core needs.
 public struct ClusterLayout: Sendable {
-    /// What the operator wants of a node.
-    public enum Standing: UInt8, Sendable {
+    /// The state that the operator has set for a node.
+    public enum DesiredState: UInt8, Sendable {
         case member
-        /// It is to give up what it holds; it may become a member again.
+        /// The node is being drained and may become a member again.
         case leaving
-        /// Nobody speaks to it any more, and its id is never used again.
+        /// The node is removed, and its ID is never reused.
         case gone
     }
 
@@ -17,10 +17,10 @@ public struct ClusterLayout: Sendable {
         public var name: String
         public var region: RegionID
         public var zone: String
-        public var standing: Standing
-        /// It was there when its region began.
-        public var isFounder: Bool
-        /// Decides its places on the ring, and never changes; who replaces a node may take them.
+        public var state: DesiredState
+        /// Whether the node was present when its region was created.
+        public var isInitialMember: Bool
+        /// The fixed name that determines the node's ring positions; a replacement may reuse it.
         public var ringName: String
 
         public init(
@@ -28,20 +28,20 @@ public struct ClusterLayout: Sendable {
             name: String,
             region: RegionID,
             zone: String,
-            standing: Standing = .member,
-            isFounder: Bool = true,
+            state: DesiredState = .member,
+            isInitialMember: Bool = true,
             ringName: String? = nil
         ) {
             self.id = id
             self.name = name
             self.region = region
             self.zone = zone
-            self.standing = standing
-            self.isFounder = isFounder
+            self.state = state
+            self.isInitialMember = isInitialMember
             self.ringName = ringName ?? name
         }
 
-        public var onRing: RingMember {
+        public var ringMember: RingMember {
             RingMember(node: self.id, name: self.ringName, zone: self.zone)
         }
     }
@@ -80,27 +80,28 @@ public struct ClusterLayout: Sendable {
     public func member(_ id: NodeID) -> Member { self.members[Int(id.index)] }
     public func contains(_ id: NodeID) -> Bool { Int(id.index) < self.members.count }
 
-    /// A node may hear of a region from its catalog before it is given the layout that names it.
+    /// Returns a region's name, or a placeholder if the catalog knows the region before this layout
+    /// does.
     public func name(of region: RegionID) -> String {
         let rank = Int(region.rank)
         return rank < self.regions.count ? self.regions[rank] : "region-\(rank)"
     }
 
-    /// Those that are not gone.
+    /// Returns the nodes of a region that have not been removed.
     public func nodes(in region: RegionID) -> [NodeID] {
-        self.members.filter { $0.region == region && $0.standing != .gone }.map(\.id)
+        self.members.filter { $0.region == region && $0.state != .gone }.map(\.id)
     }
 
-    /// The ring of a region once all that this layout asks for is done.
+    /// Returns a region's ring after rebalancing to this layout completes.
     public func ring(of region: RegionID) -> HashRing {
         HashRing(
-            self.members.filter { $0.region == region && $0.standing == .member }.map(\.onRing)
+            self.members.filter { $0.region == region && $0.state == .member }.map(\.ringMember)
         )
     }
 
     /// The ring with which a region began.
-    public func founders(of region: RegionID) -> HashRing {
-        HashRing(self.members.filter { $0.region == region && $0.isFounder }.map(\.onRing))
+    public func initialRing(of region: RegionID) -> HashRing {
+        HashRing(self.members.filter { $0.region == region && $0.isInitialMember }.map(\.ringMember))
     }
 
     public func region(named name: String) -> RegionID? {

@@ -1,10 +1,10 @@
 public import Primitives
 
-/// A node's place in its region: who it is, and with whom it fails.
+/// A node's identity and failure domain on its region's ring.
 public struct RingMember: Hashable, Sendable {
     public var node: NodeID
-    /// The bytes of the name alone decide where the node's tokens lie, so that it keeps its place
-    /// when others come and go, or when the topology numbers nodes otherwise.
+    /// The name that alone determines the node's tokens, so that they survive membership changes
+    /// and renumbering.
     public var name: String
     /// Nodes of equal zone share a failure domain; the name means nothing outside the region.
     public var zone: String

@@ -1,10 +1,10 @@
 public import Primitives
 
-/// Which partitions are to prefer another of their replicas, so that nodes lead equally many.
+/// Chooses new preferred leaders so that all nodes lead equally many partitions.
 ///
-/// A node that leads two more than another passes one on, through other nodes where the two share
-/// no partition. When no such path is left, no choice of leaders is more even (Harvey, Ladner,
-/// Lovász and Tamir, "Semi-matchings for bipartite graphs and load balancing", 2006).
+/// A node that leads two more than another transfers one, through other nodes if the two share no
+/// partition. When no such path remains, the assignment is optimal (Harvey, Ladner, Lovász and
+/// Tamir, "Semi-matchings for bipartite graphs and load balancing", 2006).
 public struct LeaderBalance {
     public struct Shift: Equatable, Sendable {
         public var partition: PartitionID
@@ -18,7 +18,7 @@ public struct LeaderBalance {
 
     private let partitions: [PlacedPartition]
     private let nodes: [NodeID]
-    /// Places in `partitions`.
+    /// The indexes in `partitions` that each node leads.
     private var led: [NodeID: [Int]] = [:]
 
     /// About `limit` shifts at most; none when leaders are as even as they can be.
@@ -26,10 +26,10 @@ public struct LeaderBalance {
         var balance = LeaderBalance(partitions)
         var shifts: [Shift] = []
         while shifts.count < limit, let path = balance.nextPath() {
-            for (from, place, to) in path {
-                balance.led[from]?.removeAll { $0 == place }
-                balance.led[to, default: []].append(place)
-                shifts.append(Shift(partitions[place].id, to: to))
+            for (from, index, to) in path {
+                balance.led[from]?.removeAll { $0 == index }
+                balance.led[to, default: []].append(index)
+                shifts.append(Shift(partitions[index].id, to: to))
             }
         }
         return shifts
@@ -38,8 +38,8 @@ public struct LeaderBalance {
     private init(_ partitions: [PlacedPartition]) {
         self.partitions = partitions
         self.nodes = Set(partitions.flatMap { $0.replicas.map(\.node) }).sorted()
-        for (place, partition) in partitions.enumerated() {
-            self.led[partition.preferredLeader.node, default: []].append(place)
+        for (index, partition) in partitions.enumerated() {
+            self.led[partition.preferredLeader.node, default: []].append(index)
         }
     }
 
@@ -56,7 +56,7 @@ public struct LeaderBalance {
         return nil
     }
 
-    /// A shortest one, to a node that leads at least two less.
+    /// Returns a shortest path of transfers to a node that leads at least two fewer partitions.
     private func path(from start: NodeID) -> [Step]? {
         var reached: [NodeID: Step] = [:]
         var queue = [start]
@@ -64,10 +64,10 @@ public struct LeaderBalance {
         while head < queue.count {
             let from = queue[head]
             head += 1
-            for place in self.led[from] ?? [] {
-                for replica in self.partitions[place].replicas
+            for index in self.led[from] ?? [] {
+                for replica in self.partitions[index].replicas
                 where replica.node != start && reached[replica.node] == nil {
-                    let step = (from: from, place: place, to: replica.node)
+                    let step = (from: from, place: index, to: replica.node)
                     if self.load(step.to) + 2 <= self.load(start) {
                         return Array(sequence(first: step) { reached[$0.from] })
                     }

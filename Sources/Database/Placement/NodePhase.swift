@@ -1,11 +1,11 @@
-/// How far a node is on its way into its region, or out of it.
+/// A node's phase in joining or leaving its region.
 public enum NodePhase: UInt8, CustomStringConvertible, Sendable {
-    /// Not on the ring: it has not been heard yet, or fell silent while it was filled.
+    /// The node is not on the ring: it has not responded yet, or went silent while filling.
     case joining
-    /// On the ring, and being given its share.
+    /// The node is on the ring and receiving its replicas.
     case filling
     case settled
-    /// Giving up what it holds.
+    /// The node's replicas are moving to other nodes.
     case leaving
     /// No group counts on it any more: it may be stopped.
     case drained

@@ -14,7 +14,7 @@ extension PartitionMap {
             writer.u64(table.table.number)
             writer.partition(table.firstPlaced)
             Self.encode(table.partitions, into: &writer)
-            Self.encode(table.aside, into: &writer)
+            Self.encode(table.inactive, into: &writer)
         }
     }
 
@@ -35,7 +35,7 @@ extension PartitionMap {
         return writer.bytes
     }
 
-    /// Reads what ``encode(into:)`` wrote; refuses anything that breaks a rule of the map.
+    /// Decodes a map and rejects one that violates an invariant.
     public init(from reader: inout ByteReader) throws(DecodingError) {
         self.init()
         guard try reader.u8() == Self.format else { throw DecodingError(offset: reader.offset - 1) }
@@ -67,7 +67,7 @@ extension PartitionMap {
             firstPlaced: try reader.partition(),
             partitions: try Self.partitions(from: &reader)
         )
-        table.aside = try Self.partitions(from: &reader)
+        table.inactive = try Self.partitions(from: &reader)
         try Self.require(table.coversAllKeys, reader)
         return table
     }
@@ -97,7 +97,7 @@ extension PartitionMap {
         try Self.require(count <= PlacementLimits.replicasMax, reader)
         var replicas: [ReplicaID] = []
         for _ in 0..<count { replicas.append(try reader.replica()) }
-        try Self.require(Self.areReplicas(replicas), reader)
+        try Self.require(Self.isValidReplicaSet(replicas), reader)
         return replicas
     }
 
@@ -105,9 +105,9 @@ extension PartitionMap {
         guard holds else { throw DecodingError(offset: reader.offset) }
     }
 
-    /// Which rules of the map do not hold, in words.
+    /// Returns a description of each violated invariant.
     public func checkInvariants() -> [String] {
-        var broken = BrokenInvariants()
+        var broken = InvariantViolations()
         for (left, right) in zip(self.tables, self.tables.dropFirst()) {
             broken.expect(left.table < right.table, "tables are out of order")
         }
@@ -118,7 +118,7 @@ extension PartitionMap {
             )
             for partition in table.groups {
                 let name = "partition \(partition.id.number)"
-                broken.expect(Self.areReplicas(partition.replicas), "\(name) has other replicas")
+                broken.expect(Self.isValidReplicaSet(partition.replicas), "\(name) has other replicas")
                 broken.expect(
                     partition.id > .catalog && partition.id < self.nextPartition,
                     "\(name) was not handed out"

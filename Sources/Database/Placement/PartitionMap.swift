@@ -32,41 +32,41 @@ public struct PartitionMap: Equatable, Sendable {
 
     // MARK: Queries
 
-    /// Those that serve, in the order of their keys.
+    /// Returns a table's serving partitions in key order.
     public func partitions(of table: TableID) -> [PlacedPartition]? {
         self.index(of: table).map { self.tables[$0].partitions }
     }
 
-    /// Every Raft group of a table: heirs that are still filled and retired parents, too.
-    public func groups(of table: TableID) -> [PlacedPartition]? {
+    /// Returns all Raft groups of a table, including children being filled and retired parents.
+    public func raftGroups(of table: TableID) -> [PlacedPartition]? {
         self.index(of: table).map { self.tables[$0].groups }
     }
 
     /// The partition that holds a storage key, or nil when the map does not know the table.
     public func partition(of table: TableID, holding key: [UInt8]) -> PlacedPartition? {
         guard let index = self.index(of: table) else { return nil }
-        return self.tables[index].partitions[self.tables[index].place { $0.isAbove(key) }]
+        return self.tables[index].partitions[self.tables[index].partitionIndex { $0.isAbove(key) }]
     }
 
     /// Returns only the id of the partition that holds a storage key, which avoids a copy.
     public func partitionID(of table: TableID, holding key: [UInt8]) -> PartitionID? {
         guard let index = self.index(of: table) else { return nil }
-        return self.tables[index].partitions[self.tables[index].place { $0.isAbove(key) }].id
+        return self.tables[index].partitions[self.tables[index].partitionIndex { $0.isAbove(key) }].id
     }
 
     /// The partition that holds the first keys of a token.
     public func partition(of table: TableID, for token: Token) -> PlacedPartition? {
         guard let index = self.index(of: table) else { return nil }
-        return self.tables[index].partitions[self.tables[index].place { KeyBoundary(token) < $0 }]
+        return self.tables[index].partitions[self.tables[index].partitionIndex { KeyBoundary(token) < $0 }]
     }
 
-    /// Those that serve some of these keys, in order; none when the table is unknown.
+    /// Returns the serving partitions that overlap a range, in key order.
     public func partitions(of table: TableID, overlapping range: KeyRange)
         -> ArraySlice<PlacedPartition>
     {
         guard let index = self.index(of: table) else { return [] }
-        let first = self.tables[index].place { range.start < $0 }
-        let last = self.tables[index].place { start in range.end.map { $0 <= start } ?? false }
+        let first = self.tables[index].partitionIndex { range.start < $0 }
+        let last = self.tables[index].partitionIndex { start in range.end.map { $0 <= start } ?? false }
         return self.tables[index].partitions[first...last]
     }
 
@@ -76,11 +76,11 @@ public struct PartitionMap: Equatable, Sendable {
         return self.tables[position.table][group: position.partition]
     }
 
-    /// Whether keys lead to a partition.
-    public func serves(_ id: PartitionID) -> Bool { self.place(of: id) != nil }
+    /// Whether requests are routed to a partition.
+    public func serves(_ id: PartitionID) -> Bool { self.servingIndex(of: id) != nil }
 
     /// The first partition that a table was placed with.
-    public func firstPlaced(of table: TableID) -> PartitionID? {
+    public func firstInitialPartition(of table: TableID) -> PartitionID? {
         self.index(of: table).map { self.tables[$0].firstPlaced }
     }
 
@@ -88,8 +88,8 @@ public struct PartitionMap: Equatable, Sendable {
         self.position(of: id).map { self.tables[$0.table].table }
     }
 
-    /// The partition's place among those that serve its table, from 0 on.
-    public func place(of id: PartitionID) -> Int? {
+    /// Returns a partition's zero-based index among its table's serving partitions.
+    public func servingIndex(of id: PartitionID) -> Int? {
         guard let position = self.position(of: id),
             position.partition < self.tables[position.table].partitions.count
         else { return nil }
@@ -135,7 +135,7 @@ public struct PartitionMap: Equatable, Sendable {
         let slot = self.insertionIndex(of: table)
         precondition(slot == self.tables.count || self.tables[slot].table != table)
         let ranges = KeyRange.splitEvenly(partitionCount)
-        let partitions = self.place(ranges, of: table, replicaCount, ring, incarnations)
+        let partitions = self.placePartitions(ranges, of: table, replicaCount, ring, incarnations)
         self.tables.insert(
             TablePartitions(table: table, firstPlaced: partitions[0].id, partitions: partitions),
             at: slot
@@ -144,8 +144,8 @@ public struct PartitionMap: Equatable, Sendable {
         return partitions
     }
 
-    /// Places groups beside those of a table that are to take over these ranges.
-    public mutating func addHeirs(
+    /// Adds inactive child partitions that will take over these ranges.
+    public mutating func addChildren(
         of table: TableID,
         _ ranges: [KeyRange],
         generation: UInt32,
@@ -154,30 +154,30 @@ public struct PartitionMap: Equatable, Sendable {
         incarnations: [ReplicaID]
     ) -> [PlacedPartition] {
         guard let index = self.index(of: table) else { preconditionFailure("heirs of no table") }
-        var heirs = self.place(ranges, of: table, replicaCount, ring, incarnations)
-        for place in heirs.indices { heirs[place].generation = generation }
-        self.tables[index].aside += heirs
+        var children = self.placePartitions(ranges, of: table, replicaCount, ring, incarnations)
+        for slot in children.indices { children[slot].generation = generation }
+        self.tables[index].inactive += children
         self.finishChange()
-        return heirs
+        return children
     }
 
-    /// Has the keys of `parents` lead to `heirs`, and puts the parents aside.
-    public mutating func succeed(_ parents: [PartitionID], by heirs: [PartitionID]) {
+    /// Routes the parents' keys to the children and makes the parents inactive.
+    public mutating func replaceParents(_ parents: [PartitionID], with children: [PartitionID]) {
         guard let first = self.position(of: parents[0]) else { preconditionFailure("no parent") }
         var table = self.tables[first.table]
-        let places = first.partition..<first.partition + parents.count
-        let serving = table.aside.filter { heirs.contains($0.id) }
-        table.aside = table.aside.filter { !heirs.contains($0.id) } + table.partitions[places]
-        table.partitions.replaceSubrange(places, with: serving)
+        let slots = first.partition..<first.partition + parents.count
+        let serving = table.inactive.filter { children.contains($0.id) }
+        table.inactive = table.inactive.filter { !children.contains($0.id) } + table.partitions[slots]
+        table.partitions.replaceSubrange(slots, with: serving)
         precondition(table.coversAllKeys, "heirs have the keys of their parents")
         self.tables[first.table] = table
         self.finishChange()
     }
 
-    /// Removes a group that no key leads to.
-    public mutating func removeAside(_ id: PartitionID) {
+    /// Removes a partition that does not serve.
+    public mutating func removeInactive(_ id: PartitionID) {
         guard let position = self.position(of: id) else { return }
-        self.tables[position.table].aside.removeAll { $0.id == id }
+        self.tables[position.table].inactive.removeAll { $0.id == id }
         self.finishChange()
     }
 
@@ -204,15 +204,14 @@ public struct PartitionMap: Equatable, Sendable {
     ///
     /// - Returns: false when the partition is unknown, and then nothing has changed.
     public mutating func setReplicas(of id: PartitionID, to replicas: [ReplicaID]) -> Bool {
-        precondition(Self.areReplicas(replicas))
+        precondition(Self.isValidReplicaSet(replicas))
         guard let position = self.position(of: id) else { return false }
         self.tables[position.table][group: position.partition].replicas = replicas
         self.finishChange()
         return true
     }
 
-    /// Puts a node's new incarnation where its former ones were: a node that lost its disk takes
-    /// the same places again.
+    /// Replaces a node's earlier incarnations in all replica sets after it lost its disk.
     ///
     /// - Returns: the partitions that changed, sorted.
     public mutating func replaceIncarnation(with replica: ReplicaID) -> [PartitionID] {
@@ -231,10 +230,10 @@ public struct PartitionMap: Equatable, Sendable {
         return changed
     }
 
-    // MARK: Inside
+    // MARK: Helpers
 
-    /// New partitions for these ranges, where the ring has them.
-    private mutating func place(
+    /// Creates partitions for these ranges on the nodes that the ring selects.
+    private mutating func placePartitions(
         _ ranges: [KeyRange],
         of table: TableID,
         _ replicaCount: Int,
@@ -248,7 +247,7 @@ public struct PartitionMap: Equatable, Sendable {
         for range in ranges {
             let token = Self.placementToken(table: table, range: range)
             let nodes = ring.replicas(for: token, count: replicaCount)
-            let turned = Self.turnedToIdlest(nodes, ring: ring, leaders: &leaders)
+            let turned = Self.rotatedToLeastLoaded(nodes, ring: ring, leaders: &leaders)
             let replicas = turned.map { node in Self.replica(on: node, in: incarnations) }
             partitions.append(
                 PlacedPartition(id: self.nextPartition, range: range, replicas: replicas)
@@ -259,7 +258,7 @@ public struct PartitionMap: Equatable, Sendable {
     }
 
     /// Turns the ring order so that the node with the fewest leaders comes first, and counts it.
-    private static func turnedToIdlest(
+    private static func rotatedToLeastLoaded(
         _ nodes: [NodeID],
         ring: HashRing,
         leaders: inout [Int]
@@ -285,10 +284,10 @@ public struct PartitionMap: Equatable, Sendable {
     }
 
     /// One to `replicasMax` replicas on distinct nodes.
-    static func areReplicas(_ replicas: [ReplicaID]) -> Bool {
+    static func isValidReplicaSet(_ replicas: [ReplicaID]) -> Bool {
         (1...PlacementLimits.replicasMax).contains(replicas.count)
-            && replicas.indices.allSatisfy { place in
-                !replicas[..<place].contains { $0.node == replicas[place].node }
+            && replicas.indices.allSatisfy { slot in
+                !replicas[..<slot].contains { $0.node == replicas[slot].node }
             }
     }
 
@@ -322,8 +321,8 @@ public struct PartitionMap: Equatable, Sendable {
     }
 
     private func position(of id: PartitionID) -> Position? {
-        let place = self.positions.indices.bisect { self.positions[$0].id >= id }
-        guard place < self.positions.count, self.positions[place].id == id else { return nil }
-        return self.positions[place]
+        let slot = self.positions.indices.bisect { self.positions[$0].id >= id }
+        guard slot < self.positions.count, self.positions[slot].id == id else { return nil }
+        return self.positions[slot]
     }
 }

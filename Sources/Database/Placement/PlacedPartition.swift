@@ -3,7 +3,7 @@ public import Primitives
 /// A range of one table's keys and the nodes that replicate it.
 public struct PlacedPartition: Hashable, Sendable {
     public var id: PartitionID
-    /// The same for as long as it lives: a partition that is split or merged has heirs.
+    /// The key range, which never changes; splits and merges create child partitions.
     public var range: KeyRange
     /// In ring order, turned so that the preferred leader comes first; nodes are distinct.
     public var replicas: [ReplicaID]

@@ -12,7 +12,7 @@ public struct PlacedGroup: Equatable, Sendable {
     }
 }
 
-/// What moves when a ring becomes another one.
+/// The replica movement that a change of the ring causes.
 public struct RingChange: Equatable, Sendable {
     /// The replicas of one node.
     public struct Load: Equatable, Sendable {
@@ -21,13 +21,13 @@ public struct RingChange: Equatable, Sendable {
         public var after = 0
     }
 
-    /// All that there are afterwards.
+    /// The total number of replicas after the change.
     public var replicas = 0
     /// Replicas that have to be filled.
     public var moves = 0
-    /// How many would be if every node had exactly its share, before and after.
+    /// The number of moves if every node had exactly its share before and after.
     public var ideal: Int
-    /// Of the nodes of both rings, by node.
+    /// The replica counts of all nodes on either ring, sorted by node.
     public var loads: [Load]
 
     public init(
@@ -37,38 +37,39 @@ public struct RingChange: Equatable, Sendable {
         replicationFactor: Int
     ) {
         let nodes = Set((before.members + after.members).map(\.node)).sorted()
-        let places = Dictionary(uniqueKeysWithValues: zip(nodes, nodes.indices))
+        let indexes = Dictionary(uniqueKeysWithValues: zip(nodes, nodes.indices))
         self.loads = nodes.map { Load(node: $0) }
         let had = Self.shares(before, copies: replicationFactor)
         let gained = Self.shares(after, copies: replicationFactor).reduce(0) { sum, share in
             sum + max(0, share.value - had[share.key, default: 0])
         }
-        self.ideal = (gained * groups.count + Self.whole / 2) / Self.whole
+        self.ideal = (gained * groups.count + Self.fullShare / 2) / Self.fullShare
         for group in groups {
             let wanted = after.replicas(for: group.token, count: replicationFactor)
             self.replicas += wanted.count
             self.moves += wanted.count { !group.nodes.contains($0) }
-            for place in group.nodes.compactMap({ places[$0] }) { self.loads[place].before += 1 }
-            for place in wanted.compactMap({ places[$0] }) { self.loads[place].after += 1 }
+            for index in group.nodes.compactMap({ indexes[$0] }) { self.loads[index].before += 1 }
+            for index in wanted.compactMap({ indexes[$0] }) { self.loads[index].after += 1 }
         }
     }
 
-    /// A replica of every group.
-    private static let whole = 1_000_000_000
+    /// The fixed-point share that stands for one replica of every group.
+    private static let fullShare = 1_000_000_000
 
-    /// Equal shares, as far as zones allow: while they last each has one copy at most, and where
-    /// they do not, one at least.
+    /// Returns the most even node shares that zones allow.
+    ///
+    /// Each zone holds at most one replica if there are enough zones, and otherwise at least one.
     private static func shares(_ ring: HashRing, copies: Int) -> [NodeID: Int] {
         let copies = min(copies, ring.members.count)
         var zones = Array(Dictionary(grouping: ring.members, by: \.zone).values)
         let isCeiling = zones.count >= copies
-        // Those first that meet the bound first; zones of one size get the same in any order.
+        // Start with the zones that reach the bound first. Order among equal sizes is irrelevant.
         zones.sort { isCeiling ? $0.count > $1.count : $0.count < $1.count }
-        var (left, nodesLeft) = (copies * Self.whole, ring.members.count)
+        var (left, nodesLeft) = (copies * Self.fullShare, ring.members.count)
         var shares: [NodeID: Int] = [:]
         for zone in zones {
             let even = left * zone.count / nodesLeft
-            let share = isCeiling ? min(even, Self.whole) : max(even, Self.whole)
+            let share = isCeiling ? min(even, Self.fullShare) : max(even, Self.fullShare)
             for member in zone { shares[member.node] = share / zone.count }
             left -= share
             nodesLeft -= zone.count

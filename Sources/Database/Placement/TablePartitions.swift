@@ -3,39 +3,39 @@ public import Primitives
 /// The partitions of one table or global index.
 public struct TablePartitions: Hashable, Sendable {
     public let table: TableID
-    /// The first of those that it was placed with; the others had the next numbers.
+    /// The first of the table's initial partitions, which have consecutive IDs.
     public let firstPlaced: PartitionID
-    /// Those that serve: they cover all keys in order, without gaps.
+    /// The serving partitions, which cover all keys in order without gaps.
     public internal(set) var partitions: [PlacedPartition]
-    /// Groups that no key leads to: heirs that are still filled, and parents that have retired.
-    public internal(set) var aside: [PlacedPartition] = []
+    /// The partitions that do not serve: children being filled and retired parents.
+    public internal(set) var inactive: [PlacedPartition] = []
 
     /// Every Raft group of the table.
     public var groups: [PlacedPartition] {
-        self.aside.isEmpty ? self.partitions : self.partitions + self.aside
+        self.inactive.isEmpty ? self.partitions : self.partitions + self.inactive
     }
 
-    /// A partition by its place in ``groups``.
-    subscript(group place: Int) -> PlacedPartition {
+    /// Accesses a partition by its index in ``groups``.
+    subscript(group index: Int) -> PlacedPartition {
         get {
-            place < self.partitions.count
-                ? self.partitions[place] : self.aside[place - self.partitions.count]
+            index < self.partitions.count
+                ? self.partitions[index] : self.inactive[index - self.partitions.count]
         }
         set {
-            if place < self.partitions.count {
-                self.partitions[place] = newValue
+            if index < self.partitions.count {
+                self.partitions[index] = newValue
             } else {
-                self.aside[place - self.partitions.count] = newValue
+                self.inactive[index - self.partitions.count] = newValue
             }
         }
     }
 
-    /// The place of the last partition that does not start behind what is looked for.
-    func place(startsLater: (KeyBoundary) -> Bool) -> Int {
+    /// Returns the index of the last partition for whose start `startsLater` is false.
+    func partitionIndex(startsLater: (KeyBoundary) -> Bool) -> Int {
         (1..<self.partitions.count).bisect { startsLater(self.partitions[$0].range.start) } - 1
     }
 
-    /// Whether the ranges are what a table's ranges must be.
+    /// Whether the serving ranges cover the key space without gaps or overlaps.
     var coversAllKeys: Bool {
         self.partitions.first?.range.start == KeyBoundary(0)
             && self.partitions.last?.range.end == nil

@@ -1,6 +1,6 @@
 import Primitives
 
-/// The appends that are on their way to one follower: they bound what it is sent unanswered.
+/// Tracks and limits the unacknowledged appends to one follower.
 struct AppendWindow: Sendable {
     /// Beyond this an emptied window gives its memory back.
     private static let capacityIdleMax = 4
@@ -20,7 +20,7 @@ struct AppendWindow: Sendable {
         self.bytes += bytes
     }
 
-    /// One answer stands for all appends up to its index, so that a lost one costs nothing.
+    /// Frees all appends up to `index`; acknowledgements are cumulative, so a lost one is harmless.
     mutating func free(through index: LogIndex) {
         var count = 0
         while count < self.appends.count, self.appends[count].last <= index {
@@ -32,7 +32,7 @@ struct AppendWindow: Sendable {
     }
 
     func checkInvariants(next: LogIndex, appendsMax: Int) -> [String] {
-        var broken = BrokenInvariants()
+        var broken = InvariantViolations()
         let (count, bytes) = (self.appends.count, self.appends.reduce(0) { $0 + $1.bytes })
         broken.expect(self.bytes == bytes, "\(bytes) bytes are on their way")
         broken.expect(count <= appendsMax, "\(count) appends are on their way")

@@ -6,7 +6,7 @@ public import Primitives
 public struct Configuration: Hashable, Sendable {
     public var voters: [ReplicaID]
     public var learners: [ReplicaID]
-    /// The host's: how late its knowledge was when it chose them.
+    /// The version of the host's metadata from which the members were chosen; opaque to Raft.
     public var epoch: UInt64
 
     public init(voters: [ReplicaID], learners: [ReplicaID] = [], epoch: UInt64 = 0) {
@@ -15,7 +15,7 @@ public struct Configuration: Hashable, Sendable {
         self.epoch = epoch
     }
 
-    /// What a replica starts from that is yet to be told who its peers are; it never campaigns.
+    /// The configuration of a replica that does not know its peers yet and never campaigns.
     public static let none = Configuration(voters: [])
 
     public var majority: Int { self.voters.count / 2 + 1 }

@@ -14,17 +14,17 @@ public enum ConsensusLimits {
     /// A pre-vote that found no majority is repeated after this long, doubling up to the maximum.
     static let preVoteRetryMin: Nanoseconds = .milliseconds(100)
     static let preVoteRetryMax: Nanoseconds = .seconds(1)
-    /// An unanswered append is repeated after this long, doubling up to the maximum.
+    /// An unacknowledged append is repeated after this long, doubling up to the maximum.
     static let appendRetryMin: Nanoseconds = .milliseconds(250)
     static let appendRetryMax: Nanoseconds = .seconds(1)
 
     // MARK: Log
 
-    /// What one entry weighs beyond its payload.
+    /// The bytes that an entry counts for in addition to its payload.
     public static let entryOverheadBytes = 32
-    /// Larger proposals are refused.
+    /// Larger proposals are rejected.
     public static let payloadBytesMax = 8 << 20
-    /// A leader refuses proposals while this much of its own term waits to be committed.
+    /// A leader rejects proposals while this many bytes of its own term are uncommitted.
     static let uncommittedBytesMax = 16 << 20
     static let uncommittedEntriesMax = 16_384
     /// Beyond this the tail kept in memory drops what is applied, even if a follower still lacks
@@ -38,10 +38,10 @@ public enum ConsensusLimits {
     /// An append message closes once it holds this much; one entry always fits.
     public static let appendBytesMax = 256 << 10
     public static let appendEntriesMax = 4_096
-    /// Appends on their way to one follower.
+    /// The limit on append bytes in flight to one follower.
     static let inflightBytesMax = 4 << 20
     public static let inflightMessagesMax = 32
-    /// Committed entries that one flush reads back from storage to hand over for application.
+    /// The bytes of committed entries that one flush reads from storage to apply.
     static let applyBytesMax = 1 << 20
     /// Positions that one search for a common prefix inspects before it settles for a guess.
     static let hintScanMax = 128

@@ -3,7 +3,7 @@ public struct Entry: Equatable, Sendable {
     public enum Kind: UInt8, Sendable {
         /// Opaque to consensus; the owner of the group applies it.
         case command = 0
-        /// What a new leader appends, so that earlier terms' entries commit with it (§5.4.2, §8).
+        /// A new leader's first entry, with which earlier terms' entries commit (§5.4.2, §8).
         case noop = 1
         /// An encoded ``Configuration``, in force from the moment it is appended (thesis §4.1).
         case configuration = 2
@@ -23,6 +23,6 @@ public struct Entry: Equatable, Sendable {
 
     public var position: LogPosition { LogPosition(index: self.index, term: self.term) }
 
-    /// What the entry counts for against byte limits.
+    /// The size that counts against byte limits.
     public var size: Int { self.payload.count + ConsensusLimits.entryOverheadBytes }
 }

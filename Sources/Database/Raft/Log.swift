@@ -97,7 +97,7 @@ struct Log: Sendable {
             self.tail.removeAll()
             self.tailBytes = 0
         } else {
-            self.forget(self.offset(of: index)..<self.tail.count)
+            self.removeFromTail(self.offset(of: index)..<self.tail.count)
         }
         self.last = previous
         if index <= self.flushed {
@@ -137,11 +137,11 @@ struct Log: Sendable {
                 self.tail.clear()
             }
         } else {
-            self.forget(0..<count)
+            self.removeFromTail(0..<count)
         }
     }
 
-    private mutating func forget(_ offsets: Range<Int>) {
+    private mutating func removeFromTail(_ offsets: Range<Int>) {
         for entry in self.tail[offsets] { self.tailBytes -= entry.size }
         self.tail.removeSubrange(offsets)
     }
@@ -152,14 +152,14 @@ struct Log: Sendable {
         self.base = position
         let kept = position.index.next
         guard self.tailFirst < kept else { return }
-        self.forget(0..<kept.distance(from: self.tailFirst))
+        self.removeFromTail(0..<kept.distance(from: self.tailFirst))
     }
 
     // MARK: Invariants
 
-    /// What does not hold of what is in memory; see ``Replica/checkInvariants()``.
+    /// Returns the violated invariants of the in-memory log.
     func checkInvariants() -> [String] {
-        var broken = BrokenInvariants()
+        var broken = InvariantViolations()
         broken.expect(self.base.index <= self.last.index, "the log ends before it begins")
         broken.expect(self.base.term <= self.last.term, "the log's last term is below its base's")
         broken.expect(self.visible <= self.flushed, "storage shows what it was not given")
@@ -181,10 +181,10 @@ struct Log: Sendable {
         return broken.list
     }
 
-    /// What does not hold of the last `countMax` durable entries: contiguous, of rising terms, none
-    /// above the log's own.
+    /// Checks that the last `countMax` durable entries are contiguous, ordered by term and match
+    /// the log.
     func checkDurable(countMax: Int, _ storage: some LogStorage) -> [String] {
-        var broken = BrokenInvariants()
+        var broken = InvariantViolations()
         guard self.truncatedFrom == nil, self.visible > self.base.index else { return [] }
         let count = min(countMax, self.visible.distance(from: self.base.index))
         let first = LogIndex(self.visible.value + 1 - UInt64(count))

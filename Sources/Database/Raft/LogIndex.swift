@@ -1,4 +1,4 @@
-/// The place of an entry in a replica's log; the first entry has index 1, zero is "before any".
+/// The position of an entry in a log; the first entry has index 1, and zero precedes all entries.
 public struct LogIndex: Hashable, Comparable, Sendable {
     public var value: UInt64
 
@@ -15,7 +15,7 @@ public struct LogIndex: Hashable, Comparable, Sendable {
     public func distance(from earlier: LogIndex) -> Int {
         self > earlier ? Int(self.value - earlier.value) : 0
     }
-    public static func < (lhs: Self, rhs: Self) -> Bool { lhs.value < rhs.value }
+    public static func < (_ lhs: Self, _ rhs: Self) -> Bool { lhs.value < rhs.value }
 }
 
 /// A period with at most one leader (Raft §5.1); zero means that no election was ever held.
@@ -27,7 +27,7 @@ public struct Term: Hashable, Comparable, Sendable {
     public static let zero = Term(0)
 
     public var next: Term { Term(self.value + 1) }
-    public static func < (lhs: Self, rhs: Self) -> Bool { lhs.value < rhs.value }
+    public static func < (_ lhs: Self, _ rhs: Self) -> Bool { lhs.value < rhs.value }
 }
 
 /// An entry's index and term, which together name it: two logs that hold the same position hold

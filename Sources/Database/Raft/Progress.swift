@@ -1,14 +1,16 @@
 import Primitives
 
-/// What a leader knows of one other member (Raft Figure 2: `nextIndex`, `matchIndex`).
+/// A leader's replication state for one peer (Raft Figure 2: `nextIndex`, `matchIndex`).
 struct Progress: Sendable {
     enum State: Equatable, Sendable {
         /// It is unknown where the logs agree: one append at a time. Can transition to:
         /// - `replicating` when an append is accepted,
         /// - `restoring` when the log no longer reaches back far enough.
         case probing(isSent: Bool)
-        /// Appends are sent without waiting, `next` being a guess. Can transition to:
-        /// - `probing` when one is refused or goes unanswered, or when the connection is new.
+        /// Appends are pipelined, and `next` is optimistic.
+        ///
+        /// Transitions to `probing` when an append is rejected or times out, or when the connection
+        /// is new.
         case replicating
         /// The host ships a snapshot. Can transition to:
         /// - `probing` when it was sent or given up,
@@ -16,15 +18,15 @@ struct Progress: Sendable {
         case restoring
     }
 
-    /// What the peer is to be sent next.
-    enum Need {
+    /// The kind of message that the peer needs next.
+    enum NextMessage {
         /// The log no longer reaches back to what it lacks.
         case snapshot
         /// The one append that asks whether the logs agree before `next`.
         case probe(hasEntries: Bool)
-        /// Entries from `next` on, whether or not those before are answered.
+        /// Entries from `next` on, whether or not earlier ones are acknowledged.
         case entries
-        /// It was sent all entries, and not yet told that they are committed.
+        /// The peer was sent all entries but not the current commit index.
         case commit
     }
 
@@ -35,18 +37,19 @@ struct Progress: Sendable {
     private(set) var match: LogIndex = .zero
     /// The first entry of the next append; always `match < next ≤ last + 1`.
     private(set) var next: LogIndex
-    /// The highest commit index that the peer was told and could take in.
+    /// The highest commit index that the peer was sent and could accept.
     private var commitSent: LogIndex = .zero
     /// The host reported its node as gone: nothing is sent until the connection is new.
     private(set) var isDown = false
     /// It accepted this leader since the connection began.
     private(set) var isConfirmed = false
-    /// Where the log ended when the peer was last found to follow it: what it must hold to count as
-    /// level, since the end itself moves on.
-    private var levelAt: LogIndex = .zero
+    /// The last index when the peer entered `replicating`, which it must reach to count as caught
+    /// up.
+    private var caughtUpAt: LogIndex = .zero
     /// Empty unless `replicating`.
     private var window = AppendWindow()
-    /// Since when an answer is due; nil when none is, or when one came since the last flush.
+    /// The time since which a response is due, or nil if none is or one arrived since the last
+    /// flush.
     private var awaitingSince: Instant?
     private var retryAt: Instant = .zero
     private var retryInterval = ConsensusLimits.appendRetryMin
@@ -59,17 +62,17 @@ struct Progress: Sendable {
 
     // MARK: Queries
 
-    private var hasUnanswered: Bool { self.state == .probing(isSent: true) || !self.window.isEmpty }
+    private var hasUnacknowledged: Bool { self.state == .probing(isSent: true) || !self.window.isEmpty }
 
-    /// Nothing is left to tell this peer, or it cannot be told now.
-    func isSettled(last: LogIndex, commit: LogIndex) -> Bool {
+    /// Returns whether nothing needs to be sent to the peer, or nothing can be.
+    func isIdle(last: LogIndex, commit: LogIndex) -> Bool {
         if self.isDown || self.state == .restoring { return true }
         return self.state == .replicating && self.isConfirmed && self.match == last
             && self.commitSent >= commit
     }
 
-    /// The peer holds the log as it was when the peer was found, and goes on from there.
-    var isLevel: Bool { self.state == .replicating && self.match >= self.levelAt }
+    /// Whether the peer is replicating and has reached `caughtUpAt`.
+    var isCaughtUp: Bool { self.state == .replicating && self.match >= self.caughtUpAt }
 
     func isSilent(at now: Instant) -> Bool {
         guard let since = self.awaitingSince else { return false }
@@ -78,18 +81,18 @@ struct Progress: Sendable {
 
     // MARK: Sending
 
-    /// All of flow control; nil while the peer lacks nothing, or has to answer first.
+    /// Applies flow control, returning nil if the peer is current or must respond first.
     ///
-    /// Inlined, since most peers need nothing and a call copies all that is known of them.
+    /// Inlined, since most peers need nothing and a call would copy their state.
     @inline(__always)
-    func need(base: LogIndex, last: LogIndex, commit: LogIndex, appendsMax: Int) -> Need? {
+    func nextMessage(base: LogIndex, last: LogIndex, commit: LogIndex, appendsMax: Int) -> NextMessage? {
         guard !self.isDown else { return nil }
         let lacksEntries = self.next <= last
         switch self.state {
         case .restoring, .probing(isSent: true): return nil
         case .probing(isSent: false):
             guard self.next > base else { return .snapshot }
-            // A repeated probe is empty: entries would pile up before a peer that does not answer.
+            // A repeated probe is empty, so that entries do not pile up for an unresponsive peer.
             let isRepeated = self.retryInterval > ConsensusLimits.appendRetryMin
             return .probe(hasEntries: lacksEntries && !isRepeated)
         case .replicating:
@@ -100,10 +103,10 @@ struct Progress: Sendable {
         }
     }
 
-    /// An append leaves that ``need(base:last:commit:appendsMax:)`` asked for.
+    /// Records an append that ``nextMessage(base:last:commit:appendsMax:)`` called for.
     mutating func sent(_ append: RaftMessage.Append) {
         let end = append.previous.index.advanced(by: append.entries.count)
-        // Its receiver takes no commit index from behind what the append speaks of.
+        // The receiver caps the commit index at the append's last entry.
         let commit = min(append.commit, end)
         guard self.state == .replicating else {
             self.state = .probing(isSent: true)
@@ -119,10 +122,11 @@ struct Progress: Sendable {
 
     mutating func snapshotBegan() { self.enter(.restoring) }
 
-    /// Starts the clock of what was sent, at the end of a turn; `needsAnswer` is true for a peer
-    /// that is down while the leader waits for a majority.
-    mutating func turnEnded(now: Instant, needsAnswer: Bool) {
-        guard self.hasUnanswered || needsAnswer else {
+    /// Starts the response timer at the end of a turn.
+    ///
+    /// `needsResponse` is true for a peer that is down while the leader waits for a majority.
+    mutating func turnEnded(now: Instant, needsResponse: Bool) {
+        guard self.hasUnacknowledged || needsResponse else {
             self.awaitingSince = nil
             return
         }
@@ -131,18 +135,18 @@ struct Progress: Sendable {
         self.retryAt = now + self.retryInterval
     }
 
-    /// An answer is overdue: forgets what is on its way and probes, each time after a longer wait.
+    /// Returns to probing, with exponential backoff, if a response is overdue.
     mutating func retryIfDue(now: Instant) {
-        guard self.hasUnanswered, self.awaitingSince != nil, self.retryAt <= now else { return }
+        guard self.hasUnacknowledged, self.awaitingSince != nil, self.retryAt <= now else { return }
         self.retryInterval = min(2 * self.retryInterval, ConsensusLimits.appendRetryMax)
         self.retryAt = now + self.retryInterval
         self.becomeProbing()
     }
 
-    // MARK: Answers
+    // MARK: Responses
 
-    /// Any answer of this term: the peer lives and follows.
-    mutating func answered() {
+    /// Records any response in this term, which shows that the peer is alive and following.
+    mutating func recordResponse() {
         self.isDown = false
         self.isConfirmed = true
         self.awaitingSince = nil
@@ -167,8 +171,7 @@ struct Progress: Sendable {
         }
     }
 
-    /// Whether a refusal of an append after `previous` still says something; what the peer once
-    /// acknowledged it cannot refuse.
+    /// Returns false for a stale rejection, such as one of an entry that the peer has acknowledged.
     func isCurrent(rejectionOf previous: LogIndex) -> Bool {
         guard previous > self.match else { return false }
         switch self.state {
@@ -199,7 +202,7 @@ struct Progress: Sendable {
         self.becomeProbing()
     }
 
-    /// The peer does not know its leader; tells it, unless that is on its way.
+    /// Probes a peer that does not know its leader, unless a probe or snapshot is already pending.
     mutating func leaderMissed() {
         self.isDown = false
         if self.state == .replicating { self.becomeProbing() }
@@ -216,24 +219,24 @@ struct Progress: Sendable {
     private mutating func becomeProbing() {
         self.enter(.probing(isSent: false))
         self.commitSent = .zero
-        // A match of zero is mostly ignorance, where the guess serves better.
+        // A match of zero usually means unknown, so keep the optimistic `next`.
         if self.match > .zero { self.next = self.match.next }
     }
 
     private mutating func becomeReplicating(last: LogIndex) {
         self.enter(.replicating)
-        self.levelAt = last
+        self.caughtUpAt = last
         self.next = self.match.next
     }
 
-    /// No answer is expected any more to what was sent in the former state.
+    /// Changes the state and discards the appends in flight.
     private mutating func enter(_ state: State) {
         self.state = state
         self.window = AppendWindow()
     }
 
     func checkInvariants(last: LogIndex, appendsMax: Int) -> [String] {
-        var broken = BrokenInvariants()
+        var broken = InvariantViolations()
         broken.expect(self.match < self.next, "next is not behind match")
         broken.expect(self.next <= last.next, "next is behind the log")
         if self.state != .replicating {

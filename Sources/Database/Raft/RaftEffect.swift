@@ -1,14 +1,12 @@
 public import Primitives
 
-/// What a host must do after a replica's inputs.
+/// An action that the host must perform after a replica's inputs.
 ///
-/// In this order, for everything of one loop turn:
+/// In each loop turn, the host first puts every `.setVote`, `.truncate` and `.append`, in order,
+/// into one batch with the changes of `.apply`, and makes that batch durable. Only then does it
+/// perform the `.send`s and respond to clients.
 ///
-/// 1. put every `.setVote`, `.truncate` and `.append`, in the order given, into one batch together
-///    with what `.apply` changed, and make that batch durable;
-/// 2. then, and only then, perform the `.send`s and answer clients.
-///
-/// Because of this order a leader counts its own log and a candidate its own vote at once. If the
+/// Because of this order, a leader counts its own log and a candidate its own vote at once. If the
 /// batch cannot be made durable, nothing of the turn may leave the node until it can.
 public enum RaftEffect: Equatable, Sendable {
     /// Delete every durable entry from this index on; always followed by an `.append`.
@@ -18,9 +16,10 @@ public enum RaftEffect: Equatable, Sendable {
     /// Remember this term, and whom it was voted for in it.
     case setVote(Term, votedFor: ReplicaID?)
     case send(ReplicaID, RaftMessage)
-    /// Apply these committed entries; each is handed over once and in order. Every kind is
-    /// included: the host stores a configuration entry's payload, with its index, as applied state.
-    /// Answer with `applied(through:)`.
+    /// Apply these committed entries, which are delivered once and in order.
+    ///
+    /// Every kind is included: the host stores a configuration entry's payload, with its index, as
+    /// applied state. Confirm with `applied(through:)`.
     case apply([Entry])
     /// Proposals are accepted from here on; strong reads only once ``Replica/leaderReady``.
     case becameLeader(Term)
@@ -36,7 +35,7 @@ public enum RaftEffect: Equatable, Sendable {
 /// Why a proposal was not appended.
 public enum ProposalError: Error, Equatable, Sendable {
     case notLeader(hint: ReplicaID?)
-    /// Leadership is being handed over.
+    /// Leadership is being transferred.
     case transferring(to: ReplicaID)
     /// Too much waits to be committed; try later.
     case backlogFull

@@ -9,7 +9,7 @@ extension RaftMessage {
         case matched, rejected, requestVote, voteResponse, timeoutNow, resigned
     }
 
-    /// Terms and indexes beyond this are refused, so that counting on never overflows.
+    /// Larger terms and indexes are rejected, so that incrementing never overflows.
     private static let counterMax: UInt64 = 1 << 62
 
     public func encode(into writer: inout ByteWriter) {
@@ -49,7 +49,7 @@ extension RaftMessage {
         }
     }
 
-    /// Reads one message; refuses what no replica sends, so that none of it needs a check later.
+    /// Decodes and validates one message, so that no later check is needed.
     public init(decoding reader: inout ByteReader) throws(DecodingError) {
         let start = reader.offset
         guard let tag = Tag(rawValue: try reader.u8()) else { throw DecodingError(offset: start) }
@@ -149,7 +149,7 @@ extension Entry {
 }
 
 extension ByteWriter {
-    /// Entries that follow each other; whoever reads them knows what was before.
+    /// Encodes contiguous entries without indexes; the reader must know the preceding position.
     public mutating func entries(_ entries: [Entry]) {
         self.varint(UInt64(entries.count))
         for entry in entries {

@@ -1,10 +1,9 @@
 import Primitives
 
-/// What replicas of one group say to each other.
+/// A message between the replicas of one group.
 ///
-/// The sender travels outside the message.
-///
-/// The large cases are boxed so that an ``RaftEffect`` stays small.
+/// The sender travels outside the message. The large cases are boxed so that a ``RaftEffect`` stays
+/// small.
 public enum RaftMessage: Equatable, Sendable {
     indirect case append(Append)
     case appendResponse(AppendResponse)
@@ -12,7 +11,7 @@ public enum RaftMessage: Equatable, Sendable {
     case voteResponse(VoteResponse)
     /// The leader of this term asks its successor to campaign at once (thesis §3.10).
     case timeoutNow(Term)
-    /// "I do not lead": who follows the sender as leader of this term or an earlier one is free.
+    /// The sender is not the leader, which releases its followers of this or an earlier term.
     case resigned(Term)
 
     /// AppendEntries (Raft Figure 2); the sender is the leader.
@@ -23,7 +22,8 @@ public enum RaftMessage: Equatable, Sendable {
         /// Contiguous from `previous.index + 1`.
         public var entries: [Entry]
         public var commit: LogIndex
-        /// False for a mere announcement of a commit index, which only a disagreement answers.
+        /// False if the append only announces a commit index; the follower then responds only to
+        /// reject.
         public var wantsResponse: Bool
 
         public init(

@@ -37,8 +37,7 @@ extension Replica {
         }
     }
 
-    /// The host chose this replica to be the first leader of a fresh group; no pre-vote is needed,
-    /// since there is nobody to disturb.
+    /// Starts a new group's first election without a pre-vote, since there is no leader to disturb.
     ///
     /// Does nothing when a leader is known.
     public mutating func campaign(now: Instant, into effects: inout [RaftEffect]) {
@@ -62,7 +61,7 @@ extension Replica {
         }
     }
 
-    /// Without news of a leader: waits for one, then in order of rank.
+    /// Schedules a campaign after the election timeout, staggered by rank.
     private mutating func armCampaign(now: Instant) {
         let rank = UInt64(self.campaignRank(after: nil))
         var wait = rank * ConsensusLimits.campaignStagger
@@ -79,7 +78,7 @@ extension Replica {
         switch self.role {
         case .preCandidate(let granted, _):
             var wait = ConsensusLimits.preVoteRetryMin
-            for _ in 0..<self.fruitlessCampaigns where wait < ConsensusLimits.preVoteRetryMax {
+            for _ in 0..<self.failedPreVotes where wait < ConsensusLimits.preVoteRetryMax {
                 wait *= 2
             }
             wait = min(wait, ConsensusLimits.preVoteRetryMax)
@@ -108,8 +107,8 @@ extension Replica {
 
     private mutating func becomePreCandidate(now: Instant, into effects: inout [RaftEffect]) {
         precondition(self.isVoter)
-        if case .preCandidate = self.role, self.fruitlessCampaigns < .max {
-            self.fruitlessCampaigns += 1
+        if case .preCandidate = self.role, self.failedPreVotes < .max {
+            self.failedPreVotes += 1
         }
         self.role = .preCandidate(granted: [self.id], retryAt: nil)
         self.armRetry(now: now)
@@ -160,34 +159,34 @@ extension Replica {
 
     // MARK: Voting
 
-    mutating func voteRequested(
+    mutating func handleVoteRequest(
         _ request: RaftMessage.VoteRequest,
         by candidate: ReplicaID,
         leaseHeld: Bool,
         into effects: inout [RaftEffect]
     ) {
         let isGranted = self.mayVote(request, for: candidate, leaseHeld: leaseHeld)
-        func answer(in term: Term) -> RaftEffect {
+        func response(in term: Term) -> RaftEffect {
             .send(
                 candidate,
                 .voteResponse(.init(term: term, isPreVote: request.isPreVote, isGranted: isGranted))
             )
         }
         if request.isPreVote {
-            // An idle leader says nothing, so a member that missed its election must be told.
+            // An idle leader is silent, so it must probe a member that missed its election.
             if self.isLeader, let peer = self.peers.firstIndex(where: { $0.peer == candidate }) {
                 self.peers[peer].leaderMissed()
             }
-            // Nor does it hurt to ask a leader that somebody misses whether it still leads.
-            if leaseHeld, !isGranted, candidate != self.leader { self.greetLeader(into: &effects) }
-            return effects.append(answer(in: isGranted ? request.term : self.term))
+            // Another member has lost the leader, so check that it still leads.
+            if leaseHeld, !isGranted, candidate != self.leader { self.probeLeader(into: &effects) }
+            return effects.append(response(in: isGranted ? request.term : self.term))
         }
         guard isGranted else {
             // A request that a lease forbids must not even spread its term (thesis §4.2.3).
-            if self.isOpen(to: request, by: candidate, leaseHeld: leaseHeld) {
+            if self.leaseAllows(request, by: candidate, leaseHeld: leaseHeld) {
                 self.adopt(request.term, into: &effects)
             }
-            return effects.append(answer(in: self.term))
+            return effects.append(response(in: self.term))
         }
         if request.term > self.term {
             self.becomeFollower(request.term, leader: nil, votingFor: candidate, into: &effects)
@@ -195,16 +194,16 @@ extension Replica {
             self.votedFor = candidate
             effects.append(.setVote(self.term, votedFor: candidate))
         }
-        // Whoever gave a vote away waits for the outcome before it campaigns itself. A late copy of
-        // a request, which by now has made a leader, changes nothing.
+        // After granting a vote, wait for the outcome before campaigning. A late duplicate of a
+        // request that has already produced a leader changes nothing.
         if self.leader == nil { self.role = .follower(leader: nil, campaignAt: nil) }
-        effects.append(answer(in: self.term))
+        effects.append(response(in: self.term))
     }
 
-    /// Whether no promise forbids to listen: none is given, the leader itself asked for the
-    /// election, or the one it was given to is the one who asks, and so leads no more.
-    private func isOpen(
-        to request: RaftMessage.VoteRequest,
+    /// Returns true if no lease is held, the election is a transfer, or the leaseholder is
+    /// campaigning.
+    private func leaseAllows(
+        _ request: RaftMessage.VoteRequest,
         by candidate: ReplicaID,
         leaseHeld: Bool
     ) -> Bool {
@@ -216,7 +215,7 @@ extension Replica {
         for candidate: ReplicaID,
         leaseHeld: Bool
     ) -> Bool {
-        guard self.isOpen(to: request, by: candidate, leaseHeld: leaseHeld),
+        guard self.leaseAllows(request, by: candidate, leaseHeld: leaseHeld),
             request.last.isAtLeastAsUpToDate(as: self.log.last) || self.bug == .shorterLogElected
         else { return false }
         if request.isPreVote {
@@ -228,7 +227,7 @@ extension Replica {
         return self.votedFor == candidate || (self.votedFor == nil && self.leader == nil)
     }
 
-    mutating func voteAnswered(
+    mutating func handleVoteResponse(
         _ response: RaftMessage.VoteResponse,
         by voter: ReplicaID,
         into effects: inout [RaftEffect]

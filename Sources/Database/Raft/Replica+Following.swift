@@ -5,31 +5,31 @@ import Primitives
 extension Replica {
     private typealias Outcome = RaftMessage.AppendResponse.Outcome
 
-    mutating func appendReceived(
+    mutating func handleAppend(
         _ append: RaftMessage.Append,
         from leader: ReplicaID,
         _ storage: some LogStorage,
         into effects: inout [RaftEffect]
     ) {
         guard append.term >= self.term else {
-            // The answer's term is all that the former leader needs to see.
-            let refusal = Outcome.rejected(previous: append.previous.index, hint: self.log.last)
-            return self.respond(refusal, to: leader, into: &effects)
+            // The former leader needs only the response's term.
+            let rejection = Outcome.rejected(previous: append.previous.index, hint: self.log.last)
+            return self.respond(rejection, to: leader, into: &effects)
         }
         precondition(append.term > self.term || !self.isLeader, "two leaders in one term")
         if append.term > self.term || self.leader != leader {
             precondition(append.term > self.term || self.leader == nil, "two leaders in one term")
             self.becomeFollower(append.term, leader: leader, into: &effects)
         }
-        guard self.agrees(at: append.previous, storage) else {
+        guard self.logMatches(at: append.previous, storage) else {
             // Not of a later term, so that whole terms of conflicts are skipped in one exchange.
             let hint = self.log.lastPosition(
                 notAfter: append.previous,
                 floor: self.commitIndex,
                 storage
             )
-            let refusal = Outcome.rejected(previous: append.previous.index, hint: hint)
-            return self.respond(refusal, to: leader, into: &effects)
+            let rejection = Outcome.rejected(previous: append.previous.index, hint: hint)
+            return self.respond(rejection, to: leader, into: &effects)
         }
         let known = self.commitIndex.distance(from: append.previous.index)
         self.adoptEntries(append, append.entries.dropFirst(known), storage, into: &effects)
@@ -57,7 +57,7 @@ extension Replica {
                 guard let kept = self.log.position(at: previous.index, storage) else { return }
                 precondition(entry.index > self.commitIndex, "a leader replaces what is committed")
                 self.log.truncate(from: entry.index, previous: kept)
-                if self.forgetConfigurations(from: entry.index) { isConfigurationChanged = true }
+                if self.rollBackConfigurations(from: entry.index) { isConfigurationChanged = true }
             }
             self.log.append(entry)
             previous = entry.position
@@ -66,7 +66,7 @@ extension Replica {
                 isConfigurationChanged = true
             }
         }
-        if self.bug == .logCutPastMatch { self.cut(behind: previous.index, storage) }
+        if self.bug == .logCutPastMatch { self.truncateForBug(after: previous.index, storage) }
         if isConfigurationChanged { self.configurationAdopted(into: &effects) }
         let matched = previous.index
         let commit = min(append.commit, matched)
@@ -77,17 +77,17 @@ extension Replica {
     }
 
     /// ``Bug/logCutPastMatch``: what is behind an append may be newer than it.
-    private mutating func cut(behind index: LogIndex, _ storage: some LogStorage) {
+    private mutating func truncateForBug(after index: LogIndex, _ storage: some LogStorage) {
         guard index < self.log.last.index,
             let kept = self.log.position(at: index, storage)
         else { return }
         self.log.truncate(from: index.next, previous: kept)
-        _ = self.forgetConfigurations(from: index.next)
+        _ = self.rollBackConfigurations(from: index.next)
     }
 
     /// Committed entries are in every leader's log (Leader Completeness), so what an append says of
     /// them needs no comparison, which could fail where the log is compacted.
-    private func agrees(at previous: LogPosition, _ storage: some LogStorage) -> Bool {
+    private func logMatches(at previous: LogPosition, _ storage: some LogStorage) -> Bool {
         previous.index <= self.commitIndex
             || self.log.term(at: previous.index, storage) == previous.term
     }
@@ -98,9 +98,10 @@ extension Replica {
         effects.append(.send(leader, .appendResponse(response)))
     }
 
-    /// Makes the leader say whether it still is one: committed entries match any leader's, and who
-    /// does not lead answers that it resigned.
-    func greetLeader(into effects: inout [RaftEffect]) {
+    /// Checks that the leader still leads by acknowledging the commit index.
+    ///
+    /// Committed entries match any leader's log, and a former leader responds with `resigned`.
+    func probeLeader(into effects: inout [RaftEffect]) {
         guard let leader = self.leader, leader != self.id else { return }
         self.respond(.matched(self.commitIndex), to: leader, into: &effects)
     }

@@ -1,9 +1,9 @@
 import Primitives
 
 extension Replica {
-    /// What is not as the other files promise, in words; simulations ask after each step.
+    /// Returns the violated invariants; simulations call it after each step.
     public func checkInvariants() -> [String] {
-        var broken = BrokenInvariants()
+        var broken = InvariantViolations()
         broken.add(self.log.checkInvariants(), of: "log")
         broken.expect(self.log.base.index <= self.appliedIndex, "the log begins behind applied")
         broken.expect(self.appliedIndex <= self.delivered, "more is applied than delivered")
@@ -20,7 +20,7 @@ extension Replica {
         self.log.checkDurable(countMax: countMax, storage)
     }
 
-    private func checkConfiguration(_ broken: inout BrokenInvariants) {
+    private func checkConfiguration(_ broken: inout InvariantViolations) {
         broken.expect(
             self.configurationIndex <= self.log.last.index,
             "a configuration from behind the log"
@@ -39,7 +39,7 @@ extension Replica {
         }
     }
 
-    private func checkRole(_ broken: inout BrokenInvariants) {
+    private func checkRole(_ broken: inout InvariantViolations) {
         switch self.role {
         case .follower(let leader, let campaignAt):
             broken.expect(leader != self.id, "a follower of itself")
@@ -58,7 +58,7 @@ extension Replica {
         }
     }
 
-    private func checkLeadership(_ leadership: Leadership, _ broken: inout BrokenInvariants) {
+    private func checkLeadership(_ leadership: Leadership, _ broken: inout InvariantViolations) {
         broken.expect(self.votedFor == self.id, "a leader that voted for another")
         broken.expect(leadership.first <= self.log.last.index, "a leader without its first entry")
         broken.expect(self.log.last.term == self.term, "a leader with entries of another term")

@@ -7,7 +7,7 @@ extension Replica {
         precondition(self.votedFor == self.id)
         let first = self.log.last.index.next
         self.role = .leader(Leadership(first: first))
-        self.fruitlessCampaigns = 0
+        self.failedPreVotes = 0
         self.unreportedMatch = nil
         self.uncommittedBytes = 0
         self.adoptPeers()
@@ -59,7 +59,7 @@ extension Replica {
         _ storage: some LogStorage,
         into effects: inout [RaftEffect]
     ) {
-        // Peers that are level get the same batch; building it once saves copies.
+        // Peers at the same index get the same batch; building it once saves copies.
         var batch: [Entry] = []
         let isWaiting = self.commitIndex < self.log.last.index
         for index in self.peers.indices {
@@ -67,8 +67,8 @@ extension Replica {
                 self.peers[index].sent(message)
                 effects.append(.send(self.peers[index].peer, .append(message)))
             }
-            let needsAnswer = self.peers[index].isDown && isWaiting
-            self.peers[index].turnEnded(now: now, needsAnswer: needsAnswer)
+            let needsResponse = self.peers[index].isDown && isWaiting
+            self.peers[index].turnEnded(now: now, needsResponse: needsResponse)
         }
     }
 
@@ -78,7 +78,7 @@ extension Replica {
         _ storage: some LogStorage,
         into effects: inout [RaftEffect]
     ) -> RaftMessage.Append? {
-        let need = self.peers[index].need(
+        let need = self.peers[index].nextMessage(
             base: self.log.base.index,
             last: self.log.last.index,
             commit: self.commitIndex,
@@ -138,17 +138,17 @@ extension Replica {
         return self.log.position(at: index, storage)
     }
 
-    // MARK: Answers
+    // MARK: Responses
 
-    mutating func appendAnswered(
+    mutating func handleAppendResponse(
         _ response: RaftMessage.AppendResponse,
         by peer: ReplicaID,
         _ storage: some LogStorage,
         into effects: inout [RaftEffect]
     ) {
         guard self.isLeader else {
-            // Its term is not heeded: a late answer must not make a follower forget its leader, and
-            // with it the lease it promised.
+            // Ignore the term: a late response must not make a follower forget its leader and the
+            // lease that it granted.
             if response.term <= self.term { effects.append(.send(peer, .resigned(self.term))) }
             return
         }
@@ -158,11 +158,11 @@ extension Replica {
         switch response.outcome {
         case .matched(let matched):
             guard matched <= self.log.last.index else { return }
-            self.peers[index].answered()
+            self.peers[index].recordResponse()
             self.peers[index].matched(matched, base: self.log.base.index, last: self.log.last.index)
             if self.peers[index].isVoter { self.commitIfMajority(into: &effects) }
         case .rejected(let previous, let hint):
-            self.peers[index].answered()
+            self.peers[index].recordResponse()
             guard self.peers[index].isCurrent(rejectionOf: previous) else { return }
             // Terms only rise along a log, so both sides skip whole terms that cannot agree:
             //
@@ -180,14 +180,14 @@ extension Replica {
     mutating func commitIfMajority(into effects: inout [RaftEffect]) {
         guard case .leader(let leadership) = self.role else { return }
         var highest = self.commitIndex
-        if self.isVoter { self.raise(&highest, to: self.log.last.index) }
-        for peer in self.peers where peer.isVoter { self.raise(&highest, to: peer.match) }
+        if self.isVoter { self.raiseIfReplicated(&highest, to: self.log.last.index) }
+        for peer in self.peers where peer.isVoter { self.raiseIfReplicated(&highest, to: peer.match) }
         guard highest > self.commitIndex, highest >= leadership.first else { return }
         self.advanceCommit(to: highest)
         if !self.isVoter { self.stepDownIfRemoved(into: &effects) }
     }
 
-    private func raise(_ highest: inout LogIndex, to index: LogIndex) {
+    private func raiseIfReplicated(_ highest: inout LogIndex, to index: LogIndex) {
         guard index > highest else { return }
         var holders = self.isVoter ? 1 : 0
         holders += self.peers.count { $0.isVoter && $0.match >= index }
@@ -197,7 +197,7 @@ extension Replica {
     mutating func advanceCommit(to index: LogIndex) {
         precondition(index > self.commitIndex && index <= self.log.last.index)
         self.commitIndex = index
-        if !self.formerConfigurations.isEmpty { self.settleConfigurations() }
+        if !self.formerConfigurations.isEmpty { self.pruneFormerConfigurations() }
     }
 
     // MARK: Time
@@ -212,7 +212,7 @@ extension Replica {
         self.resign(into: &effects)
     }
 
-    /// The host hears no majority: an idle leader would not find that out by itself.
+    /// Resigns when the host has lost contact with a majority, which an idle leader cannot detect.
     public mutating func stepDown(into effects: inout [RaftEffect]) {
         if self.isLeader { self.resign(into: &effects) }
     }
@@ -233,22 +233,22 @@ extension Replica {
         if let index = self.peers.firstIndex(where: { $0.peer == peer }) {
             self.peers[index].connectionReset()
         } else if peer == self.leader {
-            self.greetLeader(into: &effects)
+            self.probeLeader(into: &effects)
         } else if self.configuration.voters.contains(peer) {
-            self.fruitlessCampaigns = 0
+            self.failedPreVotes = 0
             self.requestVotes(of: [peer], into: &effects)
         }
     }
 
-    /// The host found this peer's node to be gone: nothing is sent to it until `peerReset`.
+    /// Stops sending to a peer whose node is lost, until `peerReset`.
     ///
-    /// A new leader must be told again.
+    /// The host must call it again for each new leader.
     public mutating func peerDown(_ peer: ReplicaID) {
         guard let index = self.peers.firstIndex(where: { $0.peer == peer }) else { return }
         self.peers[index].nodeLost()
     }
 
-    // MARK: Handing over
+    // MARK: Leadership transfer
 
     /// Stops proposals, brings `target` up to date and invites it to campaign (thesis §3.10).
     ///
@@ -272,7 +272,7 @@ extension Replica {
             !transfer.isSent,
             let peer = self.peers.first(where: { $0.peer == transfer.target }), !peer.isDown,
             peer.match == self.log.last.index,
-            // Of what is not committed by then, nobody here could tell whether it will be.
+            // Wait for the commit, or the outcome of pending proposals would be unknown here.
             self.commitIndex == self.log.last.index
         else { return }
         transfer.isSent = true

@@ -44,7 +44,7 @@ extension Replica {
         self.formerConfigurations.append((self.configurationIndex, self.configuration))
         self.configuration = configuration
         self.configurationIndex = entry.index
-        self.settleConfigurations()
+        self.pruneFormerConfigurations()
     }
 
     /// After a restart: the log's end may hold configurations that were not applied.
@@ -68,10 +68,8 @@ extension Replica {
         }
     }
 
-    /// The entries from `index` on are dropped, and configurations among them never were.
-    ///
-    /// Returns whether there were any.
-    mutating func forgetConfigurations(from index: LogIndex) -> Bool {
+    /// Rolls back the configurations truncated from `index` on, and returns whether there were any.
+    mutating func rollBackConfigurations(from index: LogIndex) -> Bool {
         let latest = self.configurationIndex
         while self.configurationIndex >= index, let former = self.formerConfigurations.popLast() {
             self.configuration = former.configuration
@@ -81,8 +79,8 @@ extension Replica {
         return self.configurationIndex != latest
     }
 
-    /// What a committed configuration replaced cannot return.
-    mutating func settleConfigurations() {
+    /// Discards the configurations that a committed one has replaced.
+    mutating func pruneFormerConfigurations() {
         if self.configurationIndex <= self.commitIndex {
             self.formerConfigurations = []
             return

@@ -6,7 +6,8 @@ public import Primitives
 extension Replica {
     /// Drops the log up to `index`, which must be applied; the host deletes those entries.
     ///
-    /// Returns false when there is nothing to drop. Whoever still needs them gets a snapshot.
+    /// Returns false when there is nothing to drop. A peer that still needs the entries gets a
+    /// snapshot.
     public mutating func compact(through index: LogIndex, _ storage: some LogStorage) -> Bool {
         precondition(index <= self.appliedIndex, "compaction of what is not applied")
         guard index > self.log.base.index, let position = self.log.position(at: index, storage)
@@ -25,8 +26,8 @@ extension Replica {
             && self.log.term(at: position.index, storage) != position.term
     }
 
-    /// The host has shipped the snapshot, or given up: the peer's answers show which, and ask for
-    /// another if it is still needed.
+    /// Resumes probing after a snapshot was sent or abandoned; the probe shows if another is
+    /// needed.
     public mutating func snapshotEnded(to peer: ReplicaID) {
         guard let index = self.peers.firstIndex(where: { $0.peer == peer }) else { return }
         self.peers[index].snapshotEnded(last: self.log.last.index)

@@ -1,4 +1,4 @@
-/// What tests and simulations look at; nothing here changes a replica.
+/// Read-only access to the log for tests and simulations.
 extension Replica {
     /// The term of an entry, or nil when the log does not show it.
     public func term(at index: LogIndex, _ storage: some LogStorage) -> Term? {

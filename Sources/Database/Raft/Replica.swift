@@ -3,24 +3,24 @@ public import Primitives
 /// One member of a Raft group, as a pure state machine that knows no items.
 ///
 /// It decides who leads the group and which commands, in which order, every member applies: a
-/// leader is elected by a majority, appends what is proposed to its log, copies its log to the
-/// others, and an entry that a majority holds is committed for good. The rules are those of
-/// "In Search of an Understandable Consensus Algorithm" (Ongaro and Ousterhout, 2014; Figure 2 and
-/// §5), with pre-vote, leadership transfer, single-server membership change and quorum checks from
-/// Ongaro's thesis (2014; §9.6, §3.10, §4.1, §6.2).
+/// leader is elected by a majority, appends proposals to its log and copies its log to the others,
+/// and an entry that a majority holds is permanently committed. The rules are those of "In Search
+/// of an Understandable Consensus Algorithm" (Ongaro and Ousterhout, 2014; Figure 2 and §5), with
+/// pre-vote, leadership transfer, single-server membership change and quorum checks from Ongaro's
+/// thesis (2014; §9.6, §3.10, §4.1, §6.2).
 ///
 /// We deviate in one thing: an idle group is silent. Heartbeats and leases belong to pairs of
 /// nodes, not to groups, because a node hosts thousands of groups. So a replica has no timer; its
-/// host says when the leader's node is lost, and calls `tick` only while `needsTick`.
+/// host reports when the leader's node is lost, and calls `tick` only while `needsTick`.
 ///
-/// How to use it: call inputs as they happen, each leaving effects behind; at the end of a loop
-/// turn call `flush` on every replica that had an input, which leaves the remaining ones: appends,
-/// entries to apply, and messages, each batched over the turn. Perform them as ``RaftEffect`` says.
-/// While ``needsFlush``, flush again in the next turn.
+/// Pass in inputs as they occur; each may produce effects. At the end of a loop turn, call `flush`
+/// on every replica that had an input. It produces the remaining effects, batched over the turn:
+/// appends, entries to apply, and messages. Perform them as ``RaftEffect`` describes. While
+/// ``needsFlush``, flush again in the next turn.
 ///
-/// Messages may be lost, doubled and reordered without harm to safety. For progress of an idle
-/// group the host must call `peerReset` at both ends whenever a message may have been lost, as a
-/// connection that broke and was made anew does.
+/// Messages may be lost, duplicated and reordered without harm to safety. For an idle group to make
+/// progress, the host must call `peerReset` at both ends whenever a message may have been lost,
+/// such as after a reconnection.
 public struct Replica: Sendable {
     enum Role: Equatable, Sendable {
         /// Follows `leader`, or waits for one. Can transition to:
@@ -59,49 +59,49 @@ public struct Replica: Sendable {
     public internal(set) var term: Term
     public internal(set) var votedFor: ReplicaID?
     var role: Role = .follower(leader: nil, campaignAt: nil) { didSet { self.roleChanged() } }
-    // What follows from the role is kept, because hosts ask for it all the time, and a part of a
-    // replica is read in place where a computed property copies the whole of it.
+    // These properties cache the role. Hosts read them constantly, and a computed property would
+    // copy the whole replica.
     public private(set) var isLeader = false
-    /// Whom to ask instead; itself when it leads.
+    /// The known leader, which may be this replica.
     public private(set) var leader: ReplicaID?
     /// From which applied index on it is ready, while it leads and has not invited a successor.
     public private(set) var readyAt: LogIndex?
-    /// It leads, and takes no proposals because another one is about to.
-    public private(set) var isHandingOver = false
+    /// Whether the leader rejects proposals because it is transferring leadership.
+    public private(set) var isTransferringLeadership = false
 
     var log: Log
     /// Invariant: `applied ≤ delivered ≤ commit ≤ log.last`.
     public internal(set) var commitIndex: LogIndex
-    /// Handed over to be applied.
+    /// The last entry delivered to the host to be applied.
     var delivered: LogIndex
     public internal(set) var appliedIndex: LogIndex
 
     /// The latest in the log, committed or not (thesis §4.1).
     public internal(set) var configuration: Configuration
     public internal(set) var configurationIndex: LogIndex
-    /// What an uncommitted configuration replaced, oldest first; to return to if it is truncated.
+    /// The configurations that uncommitted ones replaced, oldest first, for rollback on truncation.
     var formerConfigurations: [(index: LogIndex, configuration: Configuration)] = []
 
     /// The other members as their leader sees them; empty unless leader.
     var peers: [Progress] = []
-    /// What the leader's own term waits to have committed.
+    /// The size of the uncommitted entries of the leader's own term.
     var uncommittedBytes = 0
     /// The last index up to which this log agrees with the leader's, if not reported yet.
     var unreportedMatch: LogIndex?
     /// Pre-votes that found no majority since a leader was last known.
-    var fruitlessCampaigns: UInt8 = 0
-    /// The leader said itself that it leads no more, so that waiting for it serves nothing.
+    var failedPreVotes: UInt8 = 0
+    /// Whether the leader resigned, so that the election timeout can be skipped.
     var isLeaderGone = false
     var random: SplitMix64
     /// When the last turn ended.
     var turn: Instant = .zero
-    /// Appends on their way to one follower; a long way holds more.
+    /// The limit on appends in flight to one follower; high-latency links need more.
     public var appendsInFlightMax = ConsensusLimits.inflightMessagesMax
-    /// A mistake to be found; only simulations set it.
+    /// The injected bug; only simulations set it.
     public var bug: Bug?
 
     /// A replica as its host restored it; `seed` must differ between members of a group.
-    public init(id: ReplicaID, restored: Restored, seed: UInt64, _ storage: some LogStorage) {
+    public init(id: ReplicaID, restored: RestoredRaftState, seed: UInt64, _ storage: some LogStorage) {
         precondition(restored.base.index <= restored.applied)
         precondition(restored.applied <= restored.commit && restored.commit <= restored.last.index)
         precondition(restored.last.term <= restored.term)
@@ -125,14 +125,14 @@ public struct Replica: Sendable {
         self.isLeader = false
         self.leader = nil
         self.readyAt = nil
-        self.isHandingOver = false
+        self.isTransferringLeadership = false
         switch self.role {
         case .follower(let leader, _): self.leader = leader
         case .preCandidate, .candidate: break
         case .leader(let leadership):
             self.isLeader = true
             self.leader = self.id
-            self.isHandingOver = leadership.transfer != nil
+            self.isTransferringLeadership = leadership.transfer != nil
             if leadership.transfer?.isSent != true { self.readyAt = leadership.first }
         }
     }
@@ -146,10 +146,10 @@ public struct Replica: Sendable {
     /// Whether a configuration waits to be committed, so that no other may be proposed.
     public var isConfigurationPending: Bool { self.configurationIndex > self.commitIndex }
 
-    /// Whether the state of every earlier leader is applied here, so that, under a lease, a read of
-    /// applied state is strong.
+    /// Whether all entries of earlier terms are applied, so that a read under a lease is
+    /// consistent.
     ///
-    /// False for good once a successor was invited.
+    /// It stays false once a successor was invited.
     public var leaderReady: Bool {
         guard let readyAt = self.readyAt else { return false }
         return self.appliedIndex >= readyAt
@@ -174,19 +174,19 @@ public struct Replica: Sendable {
         case .leader(let leadership):
             return leadership.transfer != nil || self.commitIndex < self.log.last.index
                 || self.peers.contains {
-                    !$0.isSettled(last: self.log.last.index, commit: self.commitIndex)
+                    !$0.isIdle(last: self.log.last.index, commit: self.commitIndex)
                 }
         }
     }
 
-    /// Whether `flush` has something to hand over even if no input comes.
+    /// Whether `flush` has work to do even without further input.
     @inline(__always)
     public var needsFlush: Bool {
         self.log.flushed < self.log.last.index || self.unreportedMatch != nil
             || (self.delivered < self.commitIndex && self.delivered == self.appliedIndex)
     }
 
-    /// How one member stands, as its leader sees it.
+    /// The leader's view of one peer.
     public struct PeerStatus: Equatable, Sendable {
         public var peer: ReplicaID
         public var isVoter: Bool
@@ -194,8 +194,8 @@ public struct Replica: Sendable {
         public var isDown: Bool
         public var isRestoring: Bool
         public var isConfirmed: Bool
-        /// It lacks nothing but what is on its way.
-        public var isLevel: Bool
+        /// Whether the peer lacks only the entries in flight.
+        public var isCaughtUp: Bool
     }
 
     public var peerStatuses: [PeerStatus] {
@@ -207,7 +207,7 @@ public struct Replica: Sendable {
                 isDown: $0.isDown,
                 isRestoring: $0.state == .restoring,
                 isConfirmed: $0.isConfirmed,
-                isLevel: $0.isLevel
+                isCaughtUp: $0.isCaughtUp
             )
         }
     }
@@ -226,7 +226,7 @@ public struct Replica: Sendable {
     ///
     /// `leaseHeld` says that this node still promises the current leader not to help another to
     /// power. The connection vouches for the sender.
-    public mutating func message(
+    public mutating func receive(
         from peer: ReplicaID,
         _ message: RaftMessage,
         leaseHeld: Bool,
@@ -236,13 +236,13 @@ public struct Replica: Sendable {
         precondition(peer != self.id)
         switch message {
         case .append(let append):
-            self.appendReceived(append, from: peer, storage, into: &effects)
+            self.handleAppend(append, from: peer, storage, into: &effects)
         case .appendResponse(let response):
-            self.appendAnswered(response, by: peer, storage, into: &effects)
+            self.handleAppendResponse(response, by: peer, storage, into: &effects)
         case .requestVote(let request):
-            self.voteRequested(request, by: peer, leaseHeld: leaseHeld, into: &effects)
+            self.handleVoteRequest(request, by: peer, leaseHeld: leaseHeld, into: &effects)
         case .voteResponse(let response):
-            self.voteAnswered(response, by: peer, into: &effects)
+            self.handleVoteResponse(response, by: peer, into: &effects)
         case .timeoutNow(let term):
             guard term == self.term, self.isVoter, case .follower = self.role else { return }
             self.becomeCandidate(isTransfer: true, into: &effects)
@@ -281,7 +281,7 @@ public struct Replica: Sendable {
         self.uncommittedBytes = 0
         if isNewTerm || leader != known { self.unreportedMatch = nil }
         if leader != nil {
-            self.fruitlessCampaigns = 0
+            self.failedPreVotes = 0
             self.isLeaderGone = false
         }
         if isNewTerm || wasLeader || leader != known {
@@ -328,7 +328,7 @@ public struct Replica: Sendable {
         self.log.trim(through: self.trimmable)
     }
 
-    /// Hands over what is committed: all of it from memory, a slice at a time from storage.
+    /// Delivers committed entries: all at once from memory, or a slice at a time from storage.
     private mutating func deliver(_ storage: some LogStorage, into effects: inout [RaftEffect]) {
         guard self.delivered < self.commitIndex else { return }
         let isInMemory = self.delivered.next >= self.log.tailFirst
@@ -360,8 +360,8 @@ public struct Replica: Sendable {
 
     // MARK: Trimming
 
-    /// The end of what memory need not keep: applied, and sent to whoever is being sent to, unless
-    /// that would keep too much.
+    /// The last entry that can leave memory: applied and, unless the cache is full, sent to all
+    /// live peers.
     @inline(__always)
     private var trimmable: LogIndex {
         guard self.log.tailBytes <= ConsensusLimits.cacheBytesMax else { return self.appliedIndex }
@@ -376,11 +376,11 @@ public struct Replica: Sendable {
     }
 }
 
-/// What a host reads back from disk to begin with.
-public struct Restored: Equatable, Sendable {
+/// The durable state from which a replica starts.
+public struct RestoredRaftState: Equatable, Sendable {
     public var term: Term
     public var votedFor: ReplicaID?
-    /// The latest one that was applied, or the one the group was founded with.
+    /// The last applied configuration, or the group's initial one.
     public var configuration: Configuration
     public var configurationIndex: LogIndex
     /// The entry before the first in the log: the last one compacted or covered by a snapshot.
@@ -412,8 +412,8 @@ public struct Restored: Equatable, Sendable {
 
     /// An empty replica: of a new group, with the same members for all of them, or, with
     /// ``Configuration/none``, one that joins a group and hears of its members from the log.
-    public static func fresh(_ configuration: Configuration) -> Restored {
-        Restored(
+    public static func fresh(_ configuration: Configuration) -> RestoredRaftState {
+        RestoredRaftState(
             term: .zero,
             votedFor: nil,
             configuration: configuration,

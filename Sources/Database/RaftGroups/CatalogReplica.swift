@@ -11,10 +11,10 @@ public final class CatalogReplica: GroupReplica {
     /// Appends a command of the catalog.
     public func propose(
         _ command: [UInt8],
-        _ ticket: Ticket,
+        _ ticket: WaiterTicket,
         _ turn: inout Turn
     ) throws(ProposalError) {
-        self.wait(for: try self.raft.propose(command), ticket)
+        self.addWaiter(at: try self.raft.propose(command), ticket)
         turn.schedule.markDirty(self)
     }
 
@@ -28,7 +28,7 @@ public final class CatalogReplica: GroupReplica {
             )
         }
         self.unsavedCount += entries.count
-        turn.ask(.apply(handed, self))
+        turn.emit(.apply(handed, self))
     }
 
     override func compactionLimit(_ settings: GroupSettings) -> UInt64? { self.savedThrough }
@@ -37,10 +37,10 @@ public final class CatalogReplica: GroupReplica {
     public func restored(savedThrough index: LogIndex) { self.savedThrough = index.value }
 
     /// Whether enough entries were applied to justify another checkpoint.
-    public var wantsSaving: Bool { self.unsavedCount >= 64 }
+    public var needsCheckpoint: Bool { self.unsavedCount >= 64 }
 
     /// Writes a checkpoint of the whole catalog, so that a restart replays only later entries.
-    public func save(_ state: [UInt8], through index: LogIndex) {
+    public func saveCheckpoint(_ state: [UInt8], through index: LogIndex) {
         self.savedThrough = index.value
         self.unsavedCount = 0
         var writer = ByteWriter(reserving: state.count + 16)

@@ -5,16 +5,18 @@ public import Raft
 extension GroupReplica {
     // MARK: Waiting
 
-    /// Names who waits for an entry that was just proposed.
-    public func wait(for index: LogIndex, _ ticket: Ticket) {
+    /// Registers a request that waits for the entry it has just proposed.
+    public func addWaiter(at index: LogIndex, _ ticket: WaiterTicket) {
         self.waiters.append(Waiter(index: index, ticket: ticket))
     }
 
-    /// Names who waits for an earlier entry, on which a decision without one of its own rests.
-    public func wait(under lease: UInt64, _ ticket: Ticket) {
+    /// Registers a request that proposed nothing but depends on an earlier entry.
+    ///
+    /// It succeeds only if the leader holds its lease when that entry is applied.
+    public func addLeaseWaiter(at lease: UInt64, _ ticket: WaiterTicket) {
         let waiter = Waiter(index: LogIndex(lease), ticket: ticket, needsLease: true)
-        let place = self.waiters.firstIndex { $0.index > waiter.index }
-        self.waiters.insert(waiter, at: place ?? self.waiters.endIndex)
+        let position = self.waiters.firstIndex { $0.index > waiter.index }
+        self.waiters.insert(waiter, at: position ?? self.waiters.endIndex)
     }
 
     // MARK: Applying
@@ -29,10 +31,10 @@ extension GroupReplica {
         self.apply(entries, through: last.index, &turn)
     }
 
-    /// Everything up to an entry is applied.
-    public func applied(through index: LogIndex, _ turn: inout Turn) {
+    /// Advances the applied index and completes the requests that waited for it.
+    public func markApplied(through index: LogIndex, _ turn: inout Turn) {
         self.raft.applied(through: index)
-        turn.schedule.applied(self)
+        turn.schedule.markApplied(self)
         self.completeWaiters(through: index, &turn)
     }
 
@@ -41,10 +43,10 @@ extension GroupReplica {
         var count = 0
         while count < self.waiters.count, self.waiters[count].index <= index {
             let waiter = self.waiters[count]
-            if waiter.needsLease, !self.leadsAlone(turn.peers, now: turn.now) {
-                turn.ask(.lost(waiter.ticket, wasRead: true))
+            if waiter.needsLease, !self.hasLeaderLease(turn.peers, now: turn.now) {
+                turn.emit(.waiterFailed(waiter.ticket, wasRead: true))
             } else {
-                turn.ask(.reached(waiter.ticket))
+                turn.emit(.waiterCompleted(waiter.ticket))
             }
             count += 1
         }

@@ -5,45 +5,45 @@ import PartitionStore
 import Primitives
 import Raft
 
-/// What must hold of a replica between two turns, in words; asked by simulations.
+/// The invariants of a replica between turns, which simulations check.
 extension GroupReplica {
     public func checkInvariants(_ turn: Turn) -> [String] {
-        var broken = BrokenInvariants()
+        var broken = InvariantViolations()
         broken.add(Self.violations(&self.raft), of: "raft")
         let applied = self.raft.appliedIndex
         if self.raft.isLeader {
-            broken.expect(self.incoming == nil, "a leader is given a snapshot")
+            broken.expect(self.incomingSnapshot == nil, "a leader is given a snapshot")
         } else {
             broken.expect(self.waiters.isEmpty, "\(self.waiters.count) wait without a leader")
         }
         var previous = applied
         for waiter in self.waiters {
             broken.expect(waiter.index >= previous, "waiters out of order, or answered late")
-            broken.expect(waiter.index <= self.logEnds.last.index, "waiting for what is not logged")
+            broken.expect(waiter.index <= self.logBounds.last.index, "waiting for what is not logged")
             previous = waiter.index
         }
         (self as? PartitionReplica)?.checkPartition(turn, &broken)
         return broken.list
     }
 
-    // Through a reference to their place, because what a class holds is copied first to be asked.
+    // Passing the state `inout` avoids copying it.
     private static func violations(_ raft: inout Replica) -> [String] { raft.checkInvariants() }
 
     // MARK: The disk
 
     private static let durableEntriesMax = 64
 
-    /// What does not hold of what the disk has of the replica; costs a scan of its items.
+    /// Returns the violated invariants of the replica's stored state, scanning all its items.
     public func checkStored(_ turn: Turn) -> [String] {
-        guard self.incoming == nil, turn.failure == nil,
+        guard self.incomingSnapshot == nil, turn.failure == nil,
             !turn.schedule.installed.contains(self.id), self.canRead(turn.store)
         else { return [] }
-        var broken = BrokenInvariants()
+        var broken = InvariantViolations()
         func durable(_ raft: inout Replica) -> [String] {
             raft.checkDurableLog(countMax: Self.durableEntriesMax, self.stored.log)
         }
         let violations = durable(&self.raft)
-        // Where the journal rotted the node stops, as soon as it comes across it.
+        // A corrupt journal is not a violation: the node stops when it reads it.
         guard self.stored.log.failure == nil else { return [] }
         broken.add(violations, of: "durable log")
         self.checkVote(&broken)
@@ -59,12 +59,11 @@ extension GroupReplica {
         return broken.list
     }
 
-    /// False where a record rotted, for which the node stops when it comes across it, and where a
-    /// snapshot was cut short, so that what is there does not count.
+    /// Returns false if a record is corrupt, which stops the node, or a snapshot was interrupted.
     private func canRead(_ store: any Store) -> Bool {
         do throws(StoreError) {
-            if self.stored.facts?.isInstalling == true { return false }
-            for space in Space.allCases {
+            if self.stored.metadata?.isInstalling == true { return false }
+            for space in StoreSpace.allCases {
                 let from = PartitionKeys.prefix(self.id)
                 let to = PartitionKeys.end(self.id)
                 try store.scan(space, from: from, to: to, reverse: false) { _, _ in false }
@@ -75,12 +74,12 @@ extension GroupReplica {
         }
     }
 
-    /// A vote that is not on disk is forgotten in a restart, and can then be given again.
-    private func checkVote(_ broken: inout BrokenInvariants) {
+    /// Checks that the vote is durable; otherwise a restarted replica could vote twice.
+    private func checkVote(_ broken: inout InvariantViolations) {
         let term = self.raft.term
-        // The log, or the snapshot that brought it, may tell of the term.
-        let isImplied = term == self.logEnds.last.term
-        let stored = self.stored.voter
+        // The log, or the snapshot that supplied it, may imply the term.
+        let isImplied = term == self.logBounds.last.term
+        let stored = self.stored.voteOnlyState
         if stored.term == .zero, term > .zero {
             return broken.expect(
                 self.raft.votedFor == nil && isImplied,
@@ -101,49 +100,49 @@ extension GroupReplica {
 }
 
 extension PartitionReplica {
-    fileprivate func checkPartition(_ turn: Turn, _ broken: inout BrokenInvariants) {
+    fileprivate func checkPartition(_ turn: Turn, _ broken: inout InvariantViolations) {
         if self.raft.isLeader {
             broken.expect(
                 self.feed.regions.isEmpty || self.partition.isLeading,
                 "replicators before all is applied that former leaders recorded"
             )
         } else {
-            broken.expect(!self.feed.isFollowed, "readers without leadership")
+            broken.expect(!self.feed.hasReaders, "readers without leadership")
             broken.expect(!self.partition.isLeading, "decisions without leadership")
         }
-        if let seat = self.seat {
+        if let session = self.voterSession {
             broken.expect(self.raft.isLeader, "a voter without leadership")
-            broken.add(seat.voter.checkInvariants(), of: "shared log")
+            broken.add(session.voter.checkInvariants(), of: "shared log")
         }
-        if self.incoming == nil, turn.failure == nil { self.checkItems(turn.settings, &broken) }
+        if self.incomingSnapshot == nil, turn.failure == nil { self.checkItems(turn.settings, &broken) }
         self.checkReaders(self.raft.appliedIndex.value, &broken)
     }
 
-    private func checkItems(_ settings: GroupSettings, _ broken: inout BrokenInvariants) {
+    private func checkItems(_ settings: GroupSettings, _ broken: inout InvariantViolations) {
         func violations(_ partition: inout Partition) -> [String] { partition.checkInvariants() }
         broken.add(violations(&self.partition), of: "items")
         broken.expect(
-            !settings.stampsAreHybrid || self.partition.ledger.skewInversions == 0,
+            !settings.usesHybridClock || self.partition.ledger.skewInversions == 0,
             "a write lost to what its writer had seen"
         )
         let (items, applied) = (self.partition.appliedIndex, self.raft.appliedIndex)
-        // A snapshot of the log's beginning may be all that there is.
-        guard applied > self.logEnds.base.index else { return }
+        // The replica may hold nothing but a snapshot at the log's base.
+        guard applied > self.logBounds.base.index else { return }
         broken.expect(
             items == applied.value,
             "items as of \(items), consensus as of \(applied.value)"
         )
     }
 
-    private func checkReaders(_ applied: UInt64, _ broken: inout BrokenInvariants) {
+    private func checkReaders(_ applied: UInt64, _ broken: inout InvariantViolations) {
         broken.add(self.feed.checkInvariants(applied: applied), of: "feed")
         for index in self.feed.indexes {
             broken.add(index.checkInvariants(applied: applied), of: "index \(index.id.number)")
         }
         guard !self.feed.regions.isEmpty else { return }
-        let base = self.logEnds.base.index.value
+        let base = self.logBounds.base.index.value
         for reader in self.feed.regions {
-            var found = BrokenInvariants()
+            var found = InvariantViolations()
             found.add(reader.stream.checkInvariants(), of: "stream")
             found.add(reader.backlog.checkInvariants(), of: "backlog")
             found.expect(
@@ -151,7 +150,7 @@ extension PartitionReplica {
                 "entry \(reader.stream.read.index) is read, \(applied) applied"
             )
             found.expect(
-                reader.backfill?.underWay == nil || self.partition.keepsTombstones,
+                reader.backfill?.inFlight == nil || self.partition.keepsTombstones,
                 "items are on their way, and deletions leave no trace"
             )
             if reader.backfill == nil {

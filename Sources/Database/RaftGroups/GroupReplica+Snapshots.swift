@@ -1,9 +1,9 @@
 public import Primitives
 public import Raft
 
-/// What a replica begins from that is given everything anew.
-public struct SnapshotBeginning: Equatable, Sendable {
-    /// The items are as of this entry.
+/// The Raft metadata of a snapshot.
+public struct RaftSnapshotHeader: Equatable, Sendable {
+    /// The last entry that the snapshot's items reflect.
     public var applied: LogIndex
     public var members: Configuration
     public var membersIndex: LogIndex
@@ -15,8 +15,9 @@ public struct SnapshotBeginning: Equatable, Sendable {
     }
 }
 
-/// A part of one group on its way to a replica that cannot be caught up from the log: first the
-/// log, then the items as raw records in key order.
+/// A chunk of a snapshot for a replica that cannot catch up from the log.
+///
+/// A snapshot carries the log first, then the items as raw records in key order.
 public struct SnapshotChunk: Equatable, Sendable {
     public struct Record: Equatable, Sendable {
         public var space: UInt8
@@ -34,13 +35,13 @@ public struct SnapshotChunk: Equatable, Sendable {
     public var from: ReplicaID
     public var to: ReplicaID
     public var term: UInt64
-    /// Where the sender's log begins: who has that much needs no snapshot.
+    /// The base of the sender's log; a replica that has this entry needs no snapshot.
     public var base: LogPosition
     public var stream: UInt64
     public var sequence: UInt64
     public var isLast: Bool
-    /// In the first part only.
-    public var beginning: SnapshotBeginning?
+    /// The snapshot's metadata, present only in the first chunk.
+    public var header: RaftSnapshotHeader?
     /// The entry before ``entries``.
     public var previous: LogPosition
     public var entries: [Entry]
@@ -55,7 +56,7 @@ public struct SnapshotChunk: Equatable, Sendable {
         stream: UInt64,
         sequence: UInt64,
         isLast: Bool,
-        beginning: SnapshotBeginning? = nil,
+        header: RaftSnapshotHeader? = nil,
         previous: LogPosition = .zero,
         entries: [Entry] = [],
         records: [Record]
@@ -68,7 +69,7 @@ public struct SnapshotChunk: Equatable, Sendable {
         self.stream = stream
         self.sequence = sequence
         self.isLast = isLast
-        self.beginning = beginning
+        self.header = header
         self.previous = previous
         self.entries = entries
         self.records = records
@@ -82,80 +83,77 @@ struct IncomingSnapshot {
     let applied: LogIndex
     var next: UInt64
     var deadline: Instant
-    /// Nothing more of it is taken in: the replica waits for the turn's commit to begin anew.
-    var isGivenUp = false
+    /// Whether further chunks are ignored; the replica resets after the turn commits.
+    var isAbandoned = false
 }
 
-/// Being given everything anew, record by record; the replica begins again from that.
+/// Installs a snapshot chunk by chunk, after which the replica restarts from it.
 extension GroupReplica {
-    /// Takes in the next records of a snapshot.
-    ///
-    /// - Returns: whether the sender is to be told so.
+    /// Stores the next chunk of a snapshot, and returns whether to acknowledge it.
     public func receive(_ chunk: SnapshotChunk, _ turn: inout Turn) -> Bool {
         guard !self.raft.isLeader, self.raft.term.value <= chunk.term else { return false }
-        if let beginning = chunk.beginning {
-            // What this replica acknowledged since the snapshot began may be what makes an entry
-            // committed: as long as its log leads on from the leader's, nothing of it is erased.
-            guard self.wantsSnapshot(at: chunk.base) else { return false }
-            self.stored.install(beginning, behind: chunk.base)
-            self.incoming = IncomingSnapshot(
+        if let header = chunk.header {
+            // Entries acknowledged since the snapshot started may count toward a commit. Never
+            // erase a log that can be continued from the leader's.
+            guard self.needsSnapshot(at: chunk.base) else { return false }
+            self.stored.install(header, behind: chunk.base)
+            self.incomingSnapshot = IncomingSnapshot(
                 from: chunk.from,
                 stream: chunk.stream,
-                applied: beginning.applied,
+                applied: header.applied,
                 next: 0,
                 deadline: turn.now
             )
         }
-        guard let incoming = self.incoming, !incoming.isGivenUp, incoming.from == chunk.from,
+        guard let incoming = self.incomingSnapshot, !incoming.isAbandoned, incoming.from == chunk.from,
             incoming.stream == chunk.stream, incoming.next == chunk.sequence
         else { return false }
         self.stored.append(chunk.entries)
         for record in chunk.records { self.stored.install(record) }
-        self.incoming!.next += 1
-        self.incoming!.deadline = turn.now + GroupTiming.snapshotPatience
+        self.incomingSnapshot!.next += 1
+        self.incomingSnapshot!.deadline = turn.now + GroupTiming.snapshotTimeout
         if chunk.isLast {
-            self.stored.installed(through: incoming.applied)
-            // The records can be read once this turn is committed; the group begins anew from them.
-            turn.schedule.noteInstalled(self.id)
+            self.stored.finishInstall(through: incoming.applied)
+            // The replica restarts from these records once the turn is committed.
+            turn.schedule.markInstalled(self.id)
         }
         return true
     }
 
-    private func wantsSnapshot(at position: LogPosition) -> Bool {
-        if let incoming = self.incoming { return !incoming.isGivenUp }
-        func ask(_ raft: inout Replica) -> Bool {
+    private func needsSnapshot(at position: LogPosition) -> Bool {
+        if let incoming = self.incomingSnapshot { return !incoming.isAbandoned }
+        func read(_ raft: inout Replica) -> Bool {
             raft.wantsSnapshot(at: position, self.stored.log)
         }
-        return ask(&self.raft)
+        return read(&self.raft)
     }
 
-    /// The snapshot under way will not be completed: once this turn is committed the replica begins
-    /// anew, empty, and its leader finds out what it lacks.
+    /// Abandons the incoming snapshot; after the turn commits, the replica restarts empty.
     ///
-    /// Until then it goes on being installed. What consensus remembers of its log is erased, and
-    /// none of that may be acknowledged, applied or written.
+    /// Until then it still counts as installing. Raft's in-memory state refers to an erased log, so
+    /// nothing may be acknowledged, applied or written.
     func abandonInstalling(_ turn: inout Turn) {
-        guard let incoming = self.incoming, !incoming.isGivenUp else { return }
-        self.incoming!.isGivenUp = true
-        turn.schedule.noteInstalled(self.id)
+        guard let incoming = self.incomingSnapshot, !incoming.isAbandoned else { return }
+        self.incomingSnapshot!.isAbandoned = true
+        turn.schedule.markInstalled(self.id)
     }
 
-    /// The stream from a node was made anew: the rest of its snapshot is lost.
-    public func senderReset(_ node: NodeID, _ turn: inout Turn) {
-        if self.incoming?.from.node == node { self.abandonInstalling(&turn) }
+    /// Abandons a snapshot whose sender reconnected, because chunks were lost.
+    public func abandonSnapshot(from node: NodeID, _ turn: inout Turn) {
+        if self.incomingSnapshot?.from.node == node { self.abandonInstalling(&turn) }
     }
 
-    /// Gives up a snapshot of which nothing more comes.
+    /// Abandons a snapshot whose next chunk is overdue.
     public func expireSnapshot(_ turn: inout Turn) {
-        guard let incoming = self.incoming, incoming.deadline <= turn.now else { return }
+        guard let incoming = self.incomingSnapshot, incoming.deadline <= turn.now else { return }
         self.abandonInstalling(&turn)
     }
 
-    /// Goes on from where a former object for the same replica was: the promise to the leader
-    /// outlives the snapshot that it sent.
-    public func succeed(_ former: GroupReplica) {
+    /// Carries over state from the object that a snapshot replaced, so the leader's lease stays
+    /// valid.
+    public func inheritState(from former: GroupReplica) {
         precondition(self.raft.term >= former.raft.term, "a term was forgotten")
-        self.followed = former.followed
+        self.followedLeader = former.followedLeader
         self.followedTerm = former.followedTerm
         self.installs = former.installs &+ 1
     }

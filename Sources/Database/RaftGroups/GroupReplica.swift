@@ -14,35 +14,35 @@ public class GroupReplica {
     public final let id: PartitionID
     @exclusivity(unchecked) final var raft: Replica
     final let stored: StoredGroup
-    /// Up to where it is on record what is applied.
+    /// The applied index that was last written to the journal.
     @exclusivity(unchecked) final var recordedThrough: LogIndex
-    /// In the order of their indexes.
+    /// The requests that wait for entries to be applied, in index order.
     @exclusivity(unchecked) final var waiters: [Waiter] = []
     /// The snapshot that this replica is receiving.
-    @exclusivity(unchecked) final var incoming: IncomingSnapshot?
-    /// Peers for which the log is kept behind their snapshots.
-    @exclusivity(unchecked) final var refills: [Refill] = []
+    @exclusivity(unchecked) final var incomingSnapshot: IncomingSnapshot?
+    /// The peers for which the log is retained after their snapshot.
+    @exclusivity(unchecked) final var rebuilds: [PeerRebuild] = []
     /// Counts the snapshots that were installed or abandoned here; each resets the replica.
     @exclusivity(unchecked) public internal(set) final var installs: UInt32 = 0
-    /// It has led in some term since the node started.
+    /// Whether the replica has been leader since the node started.
     @exclusivity(unchecked) final var hasLed = false
-    /// The leader of `followedTerm`, for telling it when this replica turns to a later term.
-    @exclusivity(unchecked) public internal(set) final var followed: ReplicaID?
+    /// The leader of `followedTerm`, which is notified when this replica moves to a later term.
+    @exclusivity(unchecked) public internal(set) final var followedLeader: ReplicaID?
     @exclusivity(unchecked) final var followedTerm: Term = .zero
-    /// Since when this replica has known of no leader; nil while it knows one.
+    /// The time since which no leader is known, or nil while one is.
     @exclusivity(unchecked) public internal(set) final var leaderlessSince: Instant?
-    /// Since when this replica has led: a majority followed it then.
+    /// The time at which this replica became leader, and so had contact with a majority.
     @exclusivity(unchecked) public internal(set) final var leadsSince: Instant?
-    /// From this index on the length of the log is looked at again.
+    /// The applied index at which compaction is next considered.
     @exclusivity(unchecked) final var compactAt: UInt64 = 0
-    /// What an entry takes of late, about.
+    /// A moving average of the entry size.
     @exclusivity(unchecked) final var entryBytes = 0
 
-    /// The place among the node's groups.
+    /// The replica's index in the node's ``GroupTable``.
     @exclusivity(unchecked) public internal(set) final var slot = 0
     @exclusivity(unchecked) final var isInTable = false
     @exclusivity(unchecked) final var isDirty = false
-    @exclusivity(unchecked) final var isRestless = false
+    @exclusivity(unchecked) final var needsTicks = false
 
     /// False once the node has dropped the replica.
     ///
@@ -53,7 +53,7 @@ public class GroupReplica {
     public init(
         _ stored: StoredGroup,
         _ identity: ReplicaID,
-        _ restored: Restored,
+        _ restored: RestoredRaftState,
         _ turn: inout Turn
     ) {
         self.id = stored.id
@@ -65,13 +65,13 @@ public class GroupReplica {
     }
 
     /// Stores a new group's first members; with none, the replica waits for its leader.
-    public final func found(with members: Configuration) {
+    public final func bootstrap(with members: Configuration) {
         self.stored.persistConfiguration(members, at: .zero)
     }
 
     // MARK: The state machine
 
-    /// Applies committed entries, and confirms them by ``applied(through:_:)``.
+    /// Applies committed entries, and confirms them with ``markApplied(through:_:)``.
     func apply(_ entries: [Entry], through last: LogIndex, _ turn: inout Turn) {
         preconditionFailure("a replica without a state machine is dropped before it applies")
     }
@@ -83,7 +83,7 @@ public class GroupReplica {
     func postponesTransfer(to peer: ReplicaID) -> Bool { false }
 
     /// Whether proposals must wait for the next leader.
-    public var isHandingOver: Bool { self.raft.isHandingOver }
+    public var isTransferringLeadership: Bool { self.raft.isTransferringLeadership }
 
     /// Whether the log has ended, so that no entries are kept for slow followers.
     var isLogClosed: Bool { false }
@@ -98,17 +98,17 @@ public class GroupReplica {
     public func turnCommitted() {}
 
     /// Fails every waiting request, because leadership or the replica is gone.
-    public func loseWaiters(_ turn: inout Turn) {
-        for waiter in self.waiters { turn.ask(.lost(waiter.ticket, wasRead: waiter.needsLease)) }
+    public func failWaiters(_ turn: inout Turn) {
+        for waiter in self.waiters { turn.emit(.waiterFailed(waiter.ticket, wasRead: waiter.needsLease)) }
         self.waiters = []
     }
 }
 
-/// Something that waits for a log index to be applied here.
+/// A request that waits for a log entry to be applied locally.
 struct Waiter {
     var index: LogIndex
-    var ticket: Ticket
-    /// The answer rests on what was read here, not on an entry of its own: it is only true if this
-    /// replica still leads alone when it is given.
+    var ticket: WaiterTicket
+    /// Whether the response is based on a local read, and so requires the leader lease when it is
+    /// sent.
     var needsLease = false
 }

@@ -12,41 +12,41 @@ public struct OpenShard: Hashable, Sendable {
     }
 }
 
-/// How long streams are kept on a node, and how much of them.
+/// Limits the age and size of a node's streams.
 extension GroupTable {
-    /// Leaders close shards that are old or full, and forget those that nobody can want any more.
+    /// Makes leaders close old or full shards and trim expired ones.
     ///
-    /// `bytesMax` is what the streams of all partitions here may take.
-    public func keepStreams(bytesMax: UInt64, _ turn: inout Turn) {
+    /// `bytesMax` is the budget for the streams of all local partitions.
+    public func enforceStreamRetention(bytesMax: UInt64, _ turn: inout Turn) {
         var growing = 0
         var ended: [UInt64] = []
         for case let group? in self.partitions {
             guard let last = group.shards.last else { continue }
             if last.end == nil { growing += 1 } else { ended.append(group.shardBytes) }
         }
-        turn.settings.shards.bytesMax = StreamRoom.share(
+        turn.settings.shards.bytesMax = StreamStorageBudget.share(
             of: bytesMax,
             growing: growing,
             ended: ended
         )
-        // Also where there is none yet: the first one may have found no room in the log.
-        for case let group? in self.partitions { group.openStreams(&turn) }
+        // Include partitions without a shard, since the log may have rejected their first one.
+        for case let group? in self.partitions { group.reconcileShards(&turn) }
     }
 
-    /// An operator wants the next shards now; those that have given way already stay as they are.
+    /// Rolls over the given shards, skipping those that are already closed.
     public func rollShards(_ shards: [OpenShard], _ turn: inout Turn) {
         for shard in shards {
-            self[partition: shard.partition]?.openStreams(rolls: shard.start, &turn)
+            self[partition: shard.partition]?.reconcileShards(rolls: shard.start, &turn)
         }
     }
 }
 
-/// How the partitions of a node share the room for streams.
-public enum StreamRoom {
-    /// What each may keep at most.
+/// Divides a node's stream storage among its partitions.
+public enum StreamStorageBudget {
+    /// Returns the byte limit per partition.
     ///
-    /// Streams that have ended take what they have, up to an equal share, and leave the rest to
-    /// those that still grow: tables that come and go cost the others little.
+    /// An ended stream keeps its size, up to an equal share, and growing streams divide the rest.
+    /// Short-lived tables therefore cost the others little.
     public static func share(of bytesMax: UInt64, growing: Int, ended: [UInt64]) -> UInt64 {
         var left = bytesMax
         var takers = UInt64(growing + ended.count)

@@ -1,8 +1,8 @@
 public import Primitives
 
-/// The replicas that a node hosts: one of each group at most, in slots that are used again.
+/// The replicas that a node hosts, at most one per group, in reusable slots.
 public struct GroupTable {
-    /// In slot order, so that the same inputs give the same effects.
+    /// The replicas, always iterated in slot order for determinism.
     public private(set) var slots: [GroupReplica?] = []
     /// The same slots, with nil for every replica that is not a partition's.
     public private(set) var partitions: [PartitionReplica?] = []
@@ -40,7 +40,7 @@ public struct GroupTable {
         turn.schedule.markDirty(group)
     }
 
-    /// - Returns: the replica, which does nothing any more.
+    /// Removes and returns a replica, which is inactive from then on.
     @discardableResult public mutating func remove(_ id: PartitionID) -> GroupReplica? {
         guard let slot = self.slotByGroup[id.number], let group = self.slots[slot]
         else { return nil }
@@ -53,7 +53,7 @@ public struct GroupTable {
     }
 
     public func checkInvariants() -> [String] {
-        var broken = BrokenInvariants()
+        var broken = InvariantViolations()
         let used = self.slots.count { $0 != nil }
         broken.expect(self.slotByGroup.count == used, "\(used) groups under other names")
         broken.expect(self.freeSlots == self.slots.count - used, "\(self.freeSlots) free slots")

@@ -3,32 +3,32 @@ public import GlobalReplication
 import PartitionStore
 public import Primitives
 
-/// Where a search through a partition's items stands.
+/// The cursor and next run of a sweep through a partition's items.
 struct SweepPosition {
     var after: ItemKey?
     var nextAt: Instant = .zero
 }
 
-/// An item that a sweep decided to delete, for whoever keeps a history.
+/// A TTL deletion, recorded for history checkers.
 public struct SweepRecord: Equatable, Sendable {
     public var partition: PartitionID
     public var key: ItemKey
-    /// The stamp of the deletion.
-    public var stamp: Stamp
-    /// The version that was found expired, by the attribute `w`.
+    /// The timestamp of the deletion.
+    public var timestamp: HybridTimestamp
+    /// The write ID (attribute `w`) of the expired version.
     public var write: [UInt8]?
-    /// The second by which it has expired: `grace` earlier where another region wrote last.
+    /// The expiry cutoff in epoch seconds; it is `grace` earlier if another region wrote last.
     public var second: Int
     public var grace: Int
 }
 
-/// A leader goes through its partition in slices, for what nobody asks for.
+/// Background sweeps that the leader runs one slice at a time.
 extension PartitionReplica {
-    /// Time to live: deletes what has expired by an attribute, once a period.
+    /// Deletes the items whose TTL attribute has expired, once per period.
     ///
     /// With `keepsRecentWrites`, an item written in the last half period waits for the next sweep.
     ///
-    /// - Returns: whether it was time to look.
+    /// - Returns: Whether a sweep was due.
     public func sweepExpired(
         by attribute: [UInt8],
         keepsRecentWrites: Bool,
@@ -36,9 +36,9 @@ extension PartitionReplica {
     ) -> Bool {
         // The period may have become shorter.
         self.expiry.nextAt = min(self.expiry.nextAt, turn.now + turn.settings.expiryPeriod)
-        guard self.takesWrites, !self.isStrong, self.expiry.nextAt <= turn.now else { return false }
+        guard self.acceptsWrites, !self.isStrong, self.expiry.nextAt <= turn.now else { return false }
         let grace = 2 * turn.settings.expiryPeriod / 1_000_000_000 + 30
-        var expiry = Expiry(attribute: attribute, now: turn.wall.epochSecond, grace: Int(grace))
+        var expiry = ExpiryRule(attribute: attribute, now: turn.wall.epochSecond, grace: Int(grace))
         if keepsRecentWrites {
             let now = turn.wall.nanoseconds
             expiry.writtenUntil = now - min(now, turn.settings.expiryPeriod / 2)
@@ -46,7 +46,7 @@ extension PartitionReplica {
         do throws(StoreError) {
             let found = try self.partition.expiredKeys(expiry, after: self.expiry.after, turn.store)
             for key in found.keys {
-                guard self.delete(key, expiry, Int(grace), &turn) else { return true }
+                guard self.deleteExpired(key, expiry: expiry, grace: Int(grace), &turn) else { return true }
             }
             self.expiry.after = found.next
             if found.next == nil {
@@ -64,11 +64,11 @@ extension PartitionReplica {
         self.expiry.nextAt = turn.now + turn.settings.expiryPeriod
     }
 
-    /// - Returns: false when no more can be proposed now.
-    private func delete(
+    /// Proposes the deletion of an expired item, or returns false if nothing more can be proposed.
+    private func deleteExpired(
         _ key: ItemKey,
-        _ expiry: Expiry,
-        _ grace: Int,
+        expiry: ExpiryRule,
+        grace: Int,
         _ turn: inout Turn
     ) -> Bool {
         do throws(WriteError) {
@@ -86,7 +86,7 @@ extension PartitionReplica {
                 SweepRecord(
                     partition: self.id,
                     key: key,
-                    stamp: deletion.stamp,
+                    timestamp: deletion.timestamp,
                     write: deletion.item?.writeID,
                     second: turn.wall.epochSecond,
                     grace: grace
@@ -94,9 +94,9 @@ extension PartitionReplica {
             )
             return true
         } catch {
-            // A transaction decides first; the next search finds the item again.
+            // A transaction holds the item; the next sweep retries it.
             if case .held = error { return true }
-            // A copy that cannot be read must not go on as if nothing expired.
+            // An unreadable store must stop the node instead of silently disabling TTL.
             if case .store(let failure) = error { turn.failure = failure }
             return false
         }

@@ -4,30 +4,30 @@ public import PartitionStore
 public import Primitives
 import Raft
 
-/// The replica's part in transactions.
+/// The partition's role in two-phase commit.
 ///
-/// As with single writes, what a decision wants to be proposed is proposed at once.
+/// As with single writes, the caller must propose an evaluation's result immediately.
 extension PartitionReplica {
-    /// Decides whether a transaction can do what it wants here.
+    /// Evaluates the prepare phase of this partition's part of a transaction.
     public func evaluate(
         _ share: TransactionShare,
         _ turn: inout Turn
-    ) throws(StoreError) -> ShareEvaluated {
-        func decide(_ partition: inout Partition) throws(StoreError) -> ShareEvaluated {
+    ) throws(StoreError) -> PrepareEvaluation {
+        func decide(_ partition: inout Partition) throws(StoreError) -> PrepareEvaluation {
             try partition.evaluate(share, &turn.clocks, turn.store)
         }
         return try decide(&self.partition)
     }
 
-    /// Carries out what a transaction has marked here.
+    /// Evaluates the commit of a transaction's write intents.
     public func evaluate(
         committing id: TransactionID,
         writes: UInt8?,
-        _ note: CommitNote?,
+        _ note: CommitDetails?,
         decidedAt: WallTime?,
         _ turn: inout Turn
-    ) throws(StoreError) -> MarksEvaluated {
-        func decide(_ partition: inout Partition) throws(StoreError) -> MarksEvaluated {
+    ) throws(StoreError) -> IntentResolution {
+        func decide(_ partition: inout Partition) throws(StoreError) -> IntentResolution {
             try partition.evaluate(
                 committing: id,
                 writes: writes,
@@ -40,32 +40,33 @@ extension PartitionReplica {
         return try decide(&self.partition)
     }
 
-    /// Lifts what a transaction has marked here; nil when there is nothing to do.
+    /// Returns a proposal that removes a transaction's intents, or nil if nothing needs to change.
     public func evaluate(
         cancelling id: TransactionID,
         isOnRecord: Bool,
         _ turn: Turn
     ) -> Proposal? {
         func decide(_ partition: inout Partition) -> Proposal? {
-            partition.evaluate(cancelling: id, isOnRecord: isOnRecord, turn.clocks)
+            partition.evaluate(cancelling: id, recordsAbort: isOnRecord, turn.clocks)
         }
         return decide(&self.partition)
     }
 
-    /// Whose a token is; the request that asks claims it if it is nobody's.
-    public func claim(
+    /// Claims an idempotency token if it is unused, and returns the fingerprint of its owner.
+    public func claimToken(
         _ use: TokenUse,
         by transaction: TransactionID,
         _ turn: Turn
     ) throws(StoreError) -> UInt64 {
-        try self.partition.claim(use, by: transaction, turn.clocks, turn.store)
+        try self.partition.claimToken(use, by: transaction, turn.clocks, turn.store)
     }
 
-    public func release(_ use: TokenUse, by transaction: TransactionID) {
-        self.partition.release(use, by: transaction)
+    public func releaseToken(_ use: TokenUse, by transaction: TransactionID) {
+        self.partition.releaseToken(use, by: transaction)
     }
 
-    /// What was decided about a transaction whose home this is; nil while it is open.
+    /// Returns the outcome of a transaction whose home is this partition, or nil while it is
+    /// undecided.
     public func decision(
         on id: TransactionID,
         _ turn: Turn
@@ -76,27 +77,25 @@ extension PartitionReplica {
         return try read(&self.partition)
     }
 
-    /// A transaction used the token; put on record by ``recordTokens(_:)``.
-    public func note(_ use: TokenUse, by transaction: TransactionID) {
-        self.partition.note(use, by: transaction)
+    /// Remembers that a transaction used a token; ``recordTokens(_:)`` logs it later.
+    public func markTokenUsed(_ use: TokenUse, by transaction: TransactionID) {
+        self.partition.queueTokenUse(use, by: transaction)
     }
 
-    /// Puts on record which tokens were used.
-    ///
-    /// - Returns: false when some are left.
+    /// Proposes the used tokens to the log, and returns false if some remain.
     public func recordTokens(_ turn: inout Turn) -> Bool {
         func decide(
             _ partition: inout Partition
         ) throws(StoreError) -> (count: Int, proposal: Proposal?) {
-            try partition.proposalOfNotes(turn.clocks, turn.store)
+            try partition.tokenUseProposal(turn.clocks, turn.store)
         }
-        guard self.serves else { return true }
+        guard self.isReadyLeader else { return true }
         do throws(StoreError) {
             while true {
                 let (count, proposal) = try decide(&self.partition)
                 guard count > 0 else { return true }
                 if let proposal, (try? self.propose(proposal, &turn)) == nil { return false }
-                self.partition.noted(count)
+                self.partition.dequeueTokenUses(count)
             }
         } catch {
             turn.failure = error
@@ -104,50 +103,50 @@ extension PartitionReplica {
         }
     }
 
-    /// The command that forgets what was decided about transactions.
+    /// Returns the proposal that deletes the records of these transactions.
     public func proposal(forgetting ids: [TransactionID]) -> Proposal {
         func decide(_ partition: inout Partition) -> Proposal {
-            partition.proposal(forgetting: ids)
+            partition.proposal(deletingDecisions: ids)
         }
         return decide(&self.partition)
     }
 
-    public func look(
+    public func observeItems(
         at keys: [ItemKey],
         bytesMax: Int,
         _ turn: inout Turn
-    ) throws(StoreError) -> [ItemSight?]? {
-        func look(_ partition: inout Partition) throws(StoreError) -> [ItemSight?]? {
-            try partition.look(at: keys, bytesMax: bytesMax, turn.store)
+    ) throws(StoreError) -> [TransactionalItemRead?]? {
+        func look(_ partition: inout Partition) throws(StoreError) -> [TransactionalItemRead?]? {
+            try partition.readForTransaction(keys: keys, bytesMax: bytesMax, turn.store)
         }
-        let sights = try look(&self.partition)
-        for sight in sights ?? [] { turn.shown(sight?.origin) }
-        return sights
+        let observations = try look(&self.partition)
+        for observation in observations ?? [] { turn.recordRead(of: observation?.origin) }
+        return observations
     }
 
     /// The last entry of the log, committed or not.
-    public var lastProposed: UInt64 { self.logEnds.last.index.value }
+    public var lastProposed: UInt64 { self.logBounds.last.index.value }
 
-    // MARK: What is left over
+    // MARK: Recovery and cleanup
 
-    /// Transactions whose marks are so old that their coordinator may be gone.
+    /// Returns the transactions whose intents are so old that their coordinator may have failed.
     public func abandonedTransactions(now: Instant) -> [PreparedTransaction] {
-        func ask(_ partition: inout Partition) -> [PreparedTransaction] {
-            partition.abandonedTransactions(now: now, age: GroupTiming.markPatience)
+        func read(_ partition: inout Partition) -> [PreparedTransaction] {
+            partition.abandonedTransactions(now: now, age: GroupTiming.intentTimeout)
         }
-        return self.serves ? ask(&self.partition) : []
+        return self.isReadyLeader ? read(&self.partition) : []
     }
 
-    /// Forgets old tokens and decisions.
+    /// Deletes old tokens and transaction records.
     ///
-    /// - Returns: committed transactions that other partitions must be asked about first.
-    public func forgetTransactions(
+    /// - Returns: Committed transactions that other partitions must confirm before deletion.
+    public func sweepTransactionRecords(
         _ turn: inout Turn
     ) -> [(id: TransactionID, decision: TransactionDecision)] {
-        guard self.serves, self.records.nextAt <= turn.now else { return [] }
-        self.partition.forgetOldClaims(now: turn.now)
+        guard self.isReadyLeader, self.records.nextAt <= turn.now else { return [] }
+        self.partition.expireTokenClaims(now: turn.now)
         do throws(StoreError) {
-            let found = try self.partition.forgettable(
+            let found = try self.partition.expiredTransactionRecords(
                 after: self.records.after,
                 turn.clocks,
                 turn.store
@@ -157,9 +156,9 @@ extension PartitionReplica {
             }
             self.records.after = found.next
             if found.next == nil {
-                // Not all partitions at once.
-                let turnOfOwn = Nanoseconds(self.id.number % 64) * GroupTiming.recordSweep / 64
-                self.records.nextAt = turn.now + GroupTiming.recordSweep + turnOfOwn
+                // Stagger the sweeps of different partitions.
+                let stagger = Nanoseconds(self.id.number % 64) * GroupTiming.recordSweep / 64
+                self.records.nextAt = turn.now + GroupTiming.recordSweep + stagger
             }
             return found.committed
         } catch {

@@ -5,40 +5,40 @@ public import PartitionStore
 public import Primitives
 public import Raft
 
-/// What a node lends its replicas while it takes in an event: clocks, disk, peers and chance.
+/// The context that a node passes to its replicas during one iteration (turn) of its event loop.
 ///
-/// What they want of their node they leave here.
+/// It provides clocks, storage, peers and randomness, and collects the replicas' outputs.
 public struct Turn {
     public var settings: GroupSettings
     public let storage: NodeStorage
     /// The items of all groups.
     public let store: any Store
     public var peers: Peers
-    /// Their ``HybridClock`` stamps all that is written on the node.
+    /// The node's clocks; their ``HybridClock`` timestamps every write.
     public var clocks: Clocks
     public var random: SplitMix64
-    /// The store can no longer be read: the node stops.
+    /// A fatal storage error, which stops the node.
     public var failure: StoreError?
-    /// When a client's request came last.
-    public var askedAt: Instant?
+    /// The arrival time of the last request.
+    public var lastRequestAt: Instant?
 
     public var pauses = FeedPauses()
     var replaced = ReplacedVersions()
 
-    public var schedule = Schedule()
+    public var schedule = ReplicaScheduler()
     public var inboundLag = LagMeters()
     public var arrivals = TransactionArrivals()
     public var indexLag = IndexMeters()
     var indexWindow = IndexWindow()
     var regionWindow: RegionWindow
     private var outputs: [GroupOutput] = []
-    /// Reused for consensus' effects.
+    /// A reusable buffer for Raft effects.
     private var scratch: [RaftEffect] = []
-    /// Numbers the batches to indexes and heirs.
+    /// The last sequence number given to a batch for an index or child partition.
     private var batches: UInt64 = 0
-    /// What partitions applied, if they record it.
+    /// The applied versions, if history recording is on.
     var applied: [ApplyRecord] = []
-    /// What sweeps deleted, if that is recorded.
+    /// The TTL deletions, if history recording is on.
     var swept: [SweepRecord] = []
     var expiredCount = 0
 
@@ -66,41 +66,41 @@ public struct Turn {
     public var now: Instant { self.clocks.now }
     public var wall: WallTime { self.clocks.wall }
 
-    /// How many times as fast as beside clients partitions may be copied now.
-    public var haste: Int {
-        let hasClients = self.askedAt.map { self.now.since($0) < GroupTiming.idle } == true
-        return hasClients ? 1 : GroupLimits.idleHaste
+    /// The factor by which background copying may speed up, which is 1 while clients are active.
+    public var copySpeedup: Int {
+        let hasClients = self.lastRequestAt.map { self.now.since($0) < GroupTiming.idle } == true
+        return hasClients ? 1 : GroupLimits.idleSpeedup
     }
 
-    /// An item is read for a client: another region's transaction may be here in part.
-    mutating func shown(_ origin: VersionOrigin?) {
+    /// Records a client's read of a version that may belong to a partially replicated transaction.
+    mutating func recordRead(of origin: VersionOrigin?) {
         guard let origin, origin.region != self.settings.region else { return }
-        self.arrivals.read(origin.transaction, from: origin.region, at: self.now)
+        self.arrivals.recordRead(origin.transaction, from: origin.region, at: self.now)
     }
 
     // MARK: Outputs
 
-    mutating func ask(_ output: GroupOutput) { self.outputs.append(output) }
+    mutating func emit(_ output: GroupOutput) { self.outputs.append(output) }
 
     public var hasOutputs: Bool { !self.outputs.isEmpty }
 
-    /// What replicas want, in order; to be done before another one is asked for anything.
+    /// Removes the outputs, which the node must execute in order before it steps another replica.
     public mutating func takeOutputs() -> [GroupOutput] { exchange(&self.outputs, with: []) }
 
-    /// The emptied buffer of ``takeOutputs()`` serves the next call.
-    public mutating func giveBack(_ outputs: inout [GroupOutput]) {
+    /// Returns the emptied buffer of ``takeOutputs()`` for reuse.
+    public mutating func recycle(_ outputs: inout [GroupOutput]) {
         if self.outputs.isEmpty, self.outputs.capacity < outputs.capacity {
             swap(&self.outputs, &outputs)
         }
     }
 
-    mutating func takeScratch() -> [RaftEffect] { exchange(&self.scratch, with: []) }
+    mutating func takeEffectBuffer() -> [RaftEffect] { exchange(&self.scratch, with: []) }
 
-    mutating func giveBack(_ effects: inout [RaftEffect]) {
+    mutating func recycle(_ effects: inout [RaftEffect]) {
         if self.scratch.capacity < effects.capacity { swap(&self.scratch, &effects) }
     }
 
-    mutating func nextBatch() -> UInt64 {
+    mutating func nextBatchNumber() -> UInt64 {
         self.batches += 1
         return self.batches
     }
@@ -110,56 +110,59 @@ public struct Turn {
 
     // MARK: Histories
 
-    /// What partitions applied since the last call, in each one's order; to be asked for after the
-    /// turn was committed.
-    public mutating func takeApplied() -> [ApplyRecord] { exchange(&self.applied, with: []) }
+    /// Returns the versions applied since the last call, in order per partition.
+    ///
+    /// Call it after the turn is committed.
+    public mutating func takeApplyRecords() -> [ApplyRecord] { exchange(&self.applied, with: []) }
 
-    /// What sweeps decided since the last call; to be asked for before the turn's effects are
-    /// performed, so that nobody has seen any of it.
-    public mutating func takeSwept() -> [SweepRecord] { exchange(&self.swept, with: []) }
+    /// Returns the TTL deletions proposed since the last call.
+    ///
+    /// Call it before performing the turn's effects, so that no client has observed them yet.
+    public mutating func takeSweepRecords() -> [SweepRecord] { exchange(&self.swept, with: []) }
 }
 
 /// An action that a replica requests from its node.
 ///
 /// Large cases are boxed, because every output is moved several times.
 public enum GroupOutput {
-    /// To the same group's replica on another node.
+    /// Send a Raft message to another replica of the group.
     case send(RaftMessage, to: ReplicaID)
-    /// What waited for an entry may be told now: it is applied here.
-    case reached(Ticket)
-    /// Leadership went before the entry was applied, which may happen all the same; `wasRead` is
-    /// for what rested on a read, and left nothing in the log.
-    case lost(Ticket, wasRead: Bool)
-    /// Entries of the catalog to apply, and to confirm by ``GroupReplica/applied(through:_:)``.
+    /// The entry that a request waited for is applied, so its response can be sent.
+    case waiterCompleted(WaiterTicket)
+    /// Leadership or the lease was lost before a request completed; its entry may still commit.
+    ///
+    /// `wasRead` means that the request proposed no entry.
+    case waiterFailed(WaiterTicket, wasRead: Bool)
+    /// Apply catalog entries and confirm them with ``GroupReplica/markApplied(through:_:)``.
     case apply([CatalogEntry], CatalogReplica)
-    /// The replica leads and has applied all that its predecessors did.
-    case ready(PartitionReplica)
-    /// The replica follows, whatever it did before.
-    case follows
-    /// A peer lacks what the log no longer holds.
+    /// The replica is the leader and has applied all entries of earlier terms.
+    case leaderReady(PartitionReplica)
+    /// The replica is now a follower, possibly of a new leader or term.
+    case becameFollower
+    /// A peer needs entries that were compacted.
     case snapshotNeeded(to: ReplicaID)
-    /// Changes for another region.
-    indirect case ship(Shipment, PartitionReplica)
-    /// For the voter of a strong table's partition in another region.
+    /// Send changes to another region.
+    indirect case replicate(ReplicationSend, PartitionReplica)
+    /// Send a message to the voter of an MRSC partition in another region.
     indirect case vote(QuorumMessage, to: NodeID, PartitionReplica)
-    /// What was submitted to the shared log is not applied here.
-    case rejected(Ticket, Rejection)
-    /// Part of a batch for another partition of the region.
-    indirect case feed(FeedOrigin, FeedBatch, PartitionID, PartitionReplica)
-    /// A block for the vault.
+    /// A submission to the shared log failed or has an unknown outcome.
+    case rejected(WaiterTicket, SubmissionRejection)
+    /// Send part of a batch to an index partition or a child partition.
+    indirect case feed(FeedPartID, FeedBatch, PartitionID, PartitionReplica)
+    /// Write a block to the backup store.
     indirect case archive(ArchiveWrite)
-    /// The partition has come a step further with its heirs.
-    case progressed(PartitionReplica)
+    /// The transfer to the partition's children has reached a new stage.
+    case transferProgressed(PartitionReplica)
 }
 
-/// Names what a node answers once a log entry is applied.
-public struct Ticket: Hashable, Sendable {
+/// Identifies a response that the node holds until a log entry is applied.
+public struct WaiterTicket: Hashable, Sendable {
     public var number: UInt64
     public init(_ number: UInt64) { self.number = number }
 }
 
-/// An entry of the catalog's log, and who waits for it.
+/// An entry of the catalog's log, and the ticket of the request that waits for it.
 public struct CatalogEntry {
     public var entry: Entry
-    public var ticket: Ticket?
+    public var ticket: WaiterTicket?
 }

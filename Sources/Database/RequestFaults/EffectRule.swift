@@ -8,9 +8,9 @@ public struct EffectRule: Sendable {
         public let message: String
     }
 
-    /// What a client gets in place of its response.
+    /// The failure that a client receives instead of its response.
     public enum Failure: Equatable, Sendable {
-        case error(ErrorAnswer)
+        case error(InjectedErrorResponse)
         case reset
         /// No response at all.
         case timeout
@@ -79,15 +79,15 @@ public struct EffectRule: Sendable {
     }
 
     /// Returns why the effect cannot apply to the selected parts of a request, or nil if it can.
-    public func objection(to request: RequestSummary, at positions: [Int]) -> String? {
-        if case .error(let error) = self.failure, let reason = error.objection(to: request) {
+    public func inapplicableReason(for request: RequestSummary, at positions: [Int]) -> String? {
+        if case .error(let error) = self.failure, let reason = error.inapplicableReason(for: request) {
             return reason
         }
         guard self.effect == .staleRead || self.effect == .staleIndex else {
-            return self.effect.objection(to: request)
+            return self.effect.inapplicableReason(for: request)
         }
         let parts = positions.map { request.parts[$0] }
-        return self.effect.objection(to: RequestSummary(operation: request.operation, parts: parts))
+        return self.effect.inapplicableReason(for: RequestSummary(operation: request.operation, parts: parts))
     }
 
     // MARK: Validation
@@ -100,12 +100,12 @@ public struct EffectRule: Sendable {
         _ name: String?,
         of effect: RequestEffect
     ) throws(Rejection) -> Failure? {
-        let errors: [ErrorAnswer]
+        let errors: [InjectedErrorResponse]
         switch effect {
-        case .error: errors = ErrorAnswer.known + ErrorAnswer.specific
+        case .error: errors = InjectedErrorResponse.known + InjectedErrorResponse.specific
         // After a 4xx, a client may rely on the write not being applied.
-        case .lostResponse, .lateWrite: errors = ErrorAnswer.known.filter { $0.status >= 500 }
-        case .throttle: errors = ErrorAnswer.known.filter { RequestSummary.isThrottle($0.name) }
+        case .lostResponse, .lateWrite: errors = InjectedErrorResponse.known.filter { $0.status >= 500 }
+        case .throttle: errors = InjectedErrorResponse.known.filter { RequestSummary.isThrottle($0.name) }
         default:
             try self.require(name == nil, "\(effect.rawValue) takes no error")
             return nil
@@ -115,7 +115,7 @@ public struct EffectRule: Sendable {
         else { return nil }
         if !isThrottle, name == "reset" { return .reset }
         if !isThrottle, name == "timeout" { return .timeout }
-        guard let error = ErrorAnswer.named(name, among: errors), !isThrottle || error.status < 500
+        guard let error = InjectedErrorResponse.named(name, among: errors), !isThrottle || error.status < 500
         else {
             let valid = errors.map(\.name) + (isThrottle ? [] : ["500 to 599", "reset", "timeout"])
             throw Rejection(
@@ -130,14 +130,14 @@ public struct EffectRule: Sendable {
     private func checkOperations(effectName name: String) throws(Rejection) {
         for operation in self.filter.operations {
             try Self.require(
-                Registry.all.contains { $0.name == operation },
+                OperationRegistry.all.contains { $0.name == operation },
                 "unknown operation \(operation); \"atoll operations\" lists the valid ones"
             )
-            if let reason = self.objection(toEvery: operation) {
+            if let reason = self.inapplicableReason(forOperation: operation) {
                 throw Rejection(message: "\(name) cannot apply to \(operation): \(reason)")
             }
         }
-        let isPossible = Registry.all.contains { self.objection(toEvery: $0.name) == nil }
+        let isPossible = OperationRegistry.all.contains { self.inapplicableReason(forOperation: $0.name) == nil }
         let selector = self.filter.index == nil ? "a key" : "an index"
         try Self.require(
             isPossible,
@@ -146,7 +146,7 @@ public struct EffectRule: Sendable {
     }
 
     /// Returns why the rule can apply to no request of an operation, or nil if it can to some.
-    private func objection(toEvery operation: String) -> String? {
+    private func inapplicableReason(forOperation operation: String) -> String? {
         let kinds = Self.kinds[operation] ?? []
         if self.filter.index != nil, !kinds.contains(.query), !kinds.contains(.scan) {
             return "only Query, Scan, SearchVectors and SELECT read an index"
@@ -155,13 +155,13 @@ public struct EffectRule: Sendable {
             return "its requests contain no key"
         }
         guard !kinds.isEmpty else {
-            return self.objection(to: RequestSummary(operation: operation, parts: []), at: [])
+            return self.inapplicableReason(for: RequestSummary(operation: operation, parts: []), at: [])
         }
         let reasons = kinds.filter { self.filter.index == nil || $0.isRead }.map { kind in
             let index = kind == .query || kind == .scan ? "index" : nil
             var part = RequestSummary.Part(kind: kind, table: "table", index: index)
             part.isConsistent = RequestSummary(operation: operation, parts: []).isTransaction
-            return self.objection(to: RequestSummary(operation: operation, parts: [part]), at: [0])
+            return self.inapplicableReason(for: RequestSummary(operation: operation, parts: [part]), at: [0])
         }
         return reasons.contains(nil) ? nil : reasons[0]
     }

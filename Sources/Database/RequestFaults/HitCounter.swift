@@ -48,7 +48,7 @@ public struct HitCounter: Sendable {
     }
 
     /// Ends a reservation; one that was no hit is available to a later request.
-    public mutating func settle(isHit: Bool) {
+    public mutating func endReservation(isHit: Bool) {
         precondition(self.reserved > 0, "a hit is settled once, after it was reserved")
         self.reserved -= 1
         if isHit { self.hits += 1 }

@@ -19,7 +19,7 @@ public enum RequestEffect: String, JSONEnum {
     public static let header = "x-atoll-fault"
 
     /// Returns why DynamoDB cannot cause this effect for a request, or nil if it can.
-    public func objection(to request: RequestSummary) -> String? {
+    public func inapplicableReason(for request: RequestSummary) -> String? {
         let parts = request.parts
         switch self {
         case .error, .throttle, .delay: return nil

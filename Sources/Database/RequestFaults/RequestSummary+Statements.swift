@@ -4,7 +4,7 @@ import PartiQL
 import Primitives
 
 extension RequestSummary.Part {
-    /// Summarizes an object with the members `Statement` and `Parameters`.
+    /// Summarizes an object with the members `Statement` and `AuditParameters`.
     init?(statement json: JSONValue) {
         let parameters = json.list("Parameters").map(Self.value)
         guard let text = json["Statement"]?.string,
@@ -30,7 +30,7 @@ extension RequestSummary.Part {
         }
     }
 
-    private mutating func restrict(_ condition: Condition?) {
+    private mutating func restrict(_ condition: WhereCondition?) {
         self.condition = condition.map { Self.text($0.clause) }
         for case .bounds(let name, .equal(let value)) in condition?.logic.conjuncts ?? [] {
             self.set(name, value)
@@ -49,7 +49,7 @@ extension RequestSummary.Part {
         }
     }
 
-    private static func text(_ clause: Clause) -> String {
+    private static func text(_ clause: TranslatedClause) -> String {
         RequestSummary.resolve(String(decoding: clause.text, as: UTF8.self)) { placeholder in
             guard let index = Int(placeholder.dropFirst(2)), clause.names.indices.contains(index)
             else { return nil }

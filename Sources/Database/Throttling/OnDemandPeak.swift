@@ -1,13 +1,13 @@
 public import Primitives
 
-/// The previous peak of a table or an index, of which it takes the double on demand.
+/// Tracks the previous peak of a table or index; on-demand capacity is twice that peak.
 ///
-/// A peak is the average of a minute. It is previous half an hour after the first minute that was
-/// above the last one, so that traffic can double every thirty minutes.
+/// A peak is a one-minute average. It takes effect thirty minutes after traffic first exceeds the
+/// last peak, so traffic can double every half hour.
 public struct OnDemandPeak: Equatable, Sendable {
     /// Units a second.
     public private(set) var previous: UInt64 = 0
-    /// The highest minute that is not previous yet.
+    /// The highest one-minute average that has not taken effect yet.
     private var risingUnits: UInt64 = 0
     private var risingSince: Instant?
     private var minuteBegan: Instant
@@ -19,7 +19,7 @@ public struct OnDemandPeak: Equatable, Sendable {
     public init(now: Instant) { self.minuteBegan = now }
 
     @inline(__always)
-    public mutating func count(microunits: Int64, now: Instant) {
+    public mutating func record(microunits: Int64, now: Instant) {
         if now.since(self.minuteBegan) >= Self.minute { self.advance(to: now) }
         self.minuteMicrounits = min(self.minuteMicrounits + microunits, 1 << 60)
     }
@@ -39,6 +39,6 @@ public struct OnDemandPeak: Equatable, Sendable {
         (self.risingUnits, self.risingSince) = (0, nil)
     }
 
-    /// Takes over what somebody else has seen.
+    /// Raises the peak, for example to one that another node observed.
     public mutating func raise(to units: UInt64) { self.previous = max(self.previous, units) }
 }

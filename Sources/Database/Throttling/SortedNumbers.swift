@@ -1,4 +1,4 @@
-/// The numbers that stand for the elements of another array, in order: a search touches only them.
+/// The sorted keys of a parallel array, kept separately so that searches touch only them.
 struct SortedNumbers {
     private var numbers: [UInt64]
 
@@ -19,7 +19,7 @@ struct SortedNumbers {
         }
     }
 
-    /// - Returns: where its element belongs.
+    /// Inserts a key and returns the position for its element.
     mutating func insert(_ number: UInt64) -> Int {
         precondition(self.position(of: number) == nil, "a number stands for one element")
         let position = self.numbers.firstIndex { $0 > number } ?? self.numbers.count

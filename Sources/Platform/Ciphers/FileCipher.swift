@@ -13,11 +13,11 @@ public struct FileCipher: Sendable {
     public static let headerBytes = 32
     private static let magic = Array("atollenc".utf8)
 
-    /// What the file begins with.
+    /// The header bytes at the start of the file.
     public let header: [UInt8]
     private let key: [UInt8]
 
-    /// For a new file.
+    /// Creates a cipher for a new file.
     public init(_ keys: Keychain) {
         let master = keys.current
         let fields = Self.magic + master.id.bigEndianBytes + randomBytes(16)
@@ -25,9 +25,9 @@ public struct FileCipher: Sendable {
         self.key = master.derived(for: self.header)
     }
 
-    /// Nil when the bytes are no whole header.
+    /// Creates a cipher from a file's header, or returns nil if the header is invalid.
     ///
-    /// - Throws: when its key is not there, which is no damage of the file.
+    /// - Throws: if the master key is missing, which does not mean that the file is corrupt.
     public init?(header: [UInt8], _ keys: Keychain) throws(KeyError) {
         guard Self.isHeader(header) else { return nil }
         self.header = header
@@ -35,7 +35,7 @@ public struct FileCipher: Sendable {
             .derived(for: header)
     }
 
-    /// What an open file has where a header would be; fewer bytes if it is short or unreadable.
+    /// Reads the header bytes of an open file; returns fewer if it is short or unreadable.
     public static func header(of file: Int32) -> [UInt8] {
         var bytes = [UInt8](repeating: 0, count: self.headerBytes)
         let count = pread(file, &bytes, bytes.count, 0)
@@ -54,7 +54,7 @@ public struct FileCipher: Sendable {
             && bytes[28...].elementsEqual(CRC32.checksum(Array(bytes[..<28])).bigEndianBytes)
     }
 
-    /// Encrypts or decrypts what lies at an offset; any thread may.
+    /// Encrypts or decrypts the bytes at a file offset; safe on any thread.
     public func apply(to bytes: UnsafeMutableRawBufferPointer, at offset: Int) {
         guard let start = bytes.baseAddress?.assumingMemoryBound(to: UInt8.self) else { return }
         let context = EVP_CIPHER_CTX_new()

@@ -3,7 +3,7 @@ import Glibc
 import Synchronization
 import UserText
 
-/// Why keys cannot be had, with the way out.
+/// A failure to load or store keys, with advice on how to fix it.
 public struct KeyError: Error, Equatable, Sendable {
     public let message: String
 }
@@ -11,7 +11,7 @@ public struct KeyError: Error, Equatable, Sendable {
 /// A secret of 256 bits that encrypts nothing itself: each use has a key derived from it.
 public struct MasterKey: Sendable {
     private let secret: [UInt8]
-    /// Stands beside all that was encrypted under it.
+    /// The key's id, which is stored with all data encrypted under it.
     public private(set) var id: UInt32 = 0
 
     init(_ secret: [UInt8]) {
@@ -41,7 +41,7 @@ public final class Keychain: Sendable {
 
     public var current: MasterKey { self.keys.withLock { $0[$0.count - 1] } }
 
-    /// Looks into the file again for one that it does not know.
+    /// Returns the key with an id, reloading the file if the id is unknown.
     public func key(_ id: UInt32) throws(KeyError) -> MasterKey {
         func find() -> MasterKey? { self.keys.withLock { $0.last { $0.id == id } } }
         if let key = find() { return key }
@@ -54,17 +54,17 @@ public final class Keychain: Sendable {
         )
     }
 
-    /// Takes up keys that were added; forgets none, whatever has become of the file.
+    /// Loads keys that were added to the file, and never drops a known key.
     public func refresh() {
         guard let found = try? Self.read(self.path) else { return }
         let ids = Set(found.map(\.id))
         self.keys.withLock { $0 = $0.filter { !ids.contains($0.id) } + found }
     }
 
-    /// Makes the file, or gives it a new last key; returns once that is on disk.
+    /// Appends a new key, creating the file if needed, and returns once it is durable.
     public static func addKey(to path: String) throws(KeyError) {
         let digits = randomBytes(32).map { ($0 < 16 ? "0" : "") + String($0, radix: 16) }
-        // Appended in one call: of two at once neither is lost.
+        // Append in one call, so that concurrent additions are not lost.
         let line = "\n" + digits.joined() + "\n"
         let file = open(path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0o600)
         let parent = path.lastIndex(of: "/").map { String(path[...$0]) } ?? "."

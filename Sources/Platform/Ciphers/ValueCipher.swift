@@ -9,12 +9,12 @@ import CCrypto
 /// A partition is one table's, so no key opens two tables. The tag covers the value's place too:
 /// a value that was changed, or moved to another place, does not open.
 public final class ValueCipher {
-    private struct Purpose: Hashable {
+    private struct ContextKey: Hashable {
         var master: UInt32
         var partition: UInt64
     }
 
-    /// OpenSSL's state with a key in it: to make one costs more than to encrypt an item.
+    /// A keyed OpenSSL context, cached because creating one costs more than encrypting an item.
     private final class Context {
         let pointer = EVP_CIPHER_CTX_new()
 
@@ -33,20 +33,20 @@ public final class ValueCipher {
     /// Makes the keys of this store differ from those of any other.
     public let salt: [UInt8]
     private let keys: Keychain
-    private var contexts: [Purpose: Context] = [:]
-    /// Counted up from a random start: copies of a store have its keys, and must not have its
-    /// nonces.
+    private var contexts: [ContextKey: Context] = [:]
+    /// A counter with a random start, because copies of a store share its keys and must not reuse
+    /// its nonces.
     private var nonce = UInt128.random(in: 0 ... .max)
 
-    /// Without a salt it is for a new store.
+    /// Creates a cipher; omit the salt for a new store.
     public init(_ keys: Keychain, salt: [UInt8]? = nil) {
         self.keys = keys
         self.salt = salt ?? randomBytes(16)
     }
 
-    public func seal(_ value: [UInt8], at place: [UInt8], partition: UInt64) -> [UInt8] {
+    public func seal(_ value: [UInt8], at location: [UInt8], partition: UInt64) -> [UInt8] {
         let master = self.keys.current
-        let context = self.contexts[Purpose(master: master.id, partition: partition)]
+        let context = self.contexts[ContextKey(master: master.id, partition: partition)]
         let cipher = (context ?? self.makeContext(master, partition)).pointer
         self.nonce &+= 1
         var sealed = [UInt8](repeating: 0, count: Self.headBytes + value.count + Self.tagBytes)
@@ -57,7 +57,7 @@ public final class ValueCipher {
             let (text, tag) = (head + Self.headBytes, head + Self.headBytes + value.count)
             var count: Int32 = 0
             return EVP_CipherInit_ex(cipher, nil, nil, nil, head + 4, 1) == 1
-                && EVP_CipherUpdate(cipher, nil, &count, place, Int32(place.count)) == 1
+                && EVP_CipherUpdate(cipher, nil, &count, location, Int32(location.count)) == 1
                 && EVP_CipherUpdate(cipher, text, &count, value, Int32(value.count)) == 1
                 && EVP_CipherFinal_ex(cipher, tag, &count) == 1
                 && EVP_CIPHER_CTX_ctrl(cipher, EVP_CTRL_GCM_GET_TAG, Int32(Self.tagBytes), tag) == 1
@@ -66,40 +66,40 @@ public final class ValueCipher {
         return sealed
     }
 
-    /// Nil when the bytes are not what was sealed for this place.
+    /// Decrypts a value, or returns nil if it fails authentication for this location.
     ///
-    /// - Throws: when the master key that they name is not there.
+    /// - Throws: if its master key is missing.
     public func open(
         _ sealed: UnsafeRawBufferPointer,
-        at place: UnsafeRawBufferPointer,
+        at location: UnsafeRawBufferPointer,
         partition: UInt64
     ) throws(KeyError) -> [UInt8]? {
         let length = sealed.count - Self.headBytes - Self.tagBytes
         guard length >= 0, let head = sealed.baseAddress?.assumingMemoryBound(to: UInt8.self),
-            let start = place.baseAddress?.assumingMemoryBound(to: UInt8.self)
+            let start = location.baseAddress?.assumingMemoryBound(to: UInt8.self)
         else { return nil }
         let master = UInt32(bigEndian: sealed.loadUnaligned(as: UInt32.self))
-        var context = self.contexts[Purpose(master: master, partition: partition)]
+        var context = self.contexts[ContextKey(master: master, partition: partition)]
         if context == nil { context = self.makeContext(try self.keys.key(master), partition) }
         let cipher = context?.pointer
         let text = head + Self.headBytes
         // OpenSSL only reads it.
         let tag = UnsafeMutablePointer(mutating: text + length)
         var (value, count) = ([UInt8](repeating: 0, count: length), Int32(0))
-        let isWhole =
+        let isAuthentic =
             EVP_CipherInit_ex(cipher, nil, nil, nil, head + 4, 0) == 1
-            && EVP_CipherUpdate(cipher, nil, &count, start, Int32(place.count)) == 1
+            && EVP_CipherUpdate(cipher, nil, &count, start, Int32(location.count)) == 1
             && EVP_CipherUpdate(cipher, &value, &count, text, Int32(length)) == 1
             && EVP_CIPHER_CTX_ctrl(cipher, EVP_CTRL_GCM_SET_TAG, Int32(Self.tagBytes), tag) == 1
             && EVP_CipherFinal_ex(cipher, &value, &count) == 1
-        return isWhole ? value : nil
+        return isAuthentic ? value : nil
     }
 
     private func makeContext(_ master: MasterKey, _ partition: UInt64) -> Context {
         if self.contexts.count == Self.contextsMax { self.contexts.removeAll() }
         let purpose = Array("values".utf8) + self.salt + partition.bigEndianBytes
         let context = Context(key: master.derived(for: purpose))
-        self.contexts[Purpose(master: master.id, partition: partition)] = context
+        self.contexts[ContextKey(master: master.id, partition: partition)] = context
         return context
     }
 }

@@ -3,11 +3,11 @@ public import ControlAPI
 public import JSON
 public import Topology
 
-/// What takes one machine, and is refused where nodes run on others; each with what to do instead.
+/// Rejects single-machine features when nodes run on other hosts, and suggests alternatives.
 public enum AttachedLimits {
-    private static let elsewhere = "the nodes of this cluster run on other hosts"
+    private static let remoteNodesReason = "the nodes of this cluster run on other hosts"
 
-    /// Holds `--attach` against the topology and the other options of a start.
+    /// Validates `--attach` against the topology and the other start options.
     public static func check(_ command: ParsedCommand, _ topology: Topology) throws(ClusterError) {
         let start = StartCommand(command)
         guard command.has("--attach") == topology.hasHosts else {
@@ -23,7 +23,7 @@ public enum AttachedLimits {
                 )
         }
         guard topology.hasHosts else { return }
-        let ways: KeyValuePairs = [
+        let hints: KeyValuePairs = [
             "--replication": "Set 'replication' in the topology file on every host.",
             "--time": "Set 'time' in the topology file on every host.",
             "--immediate": "Set 'immediate: true' in the topology file on every host.",
@@ -31,40 +31,40 @@ public enum AttachedLimits {
             "--snapshot": "Stop all agents and restore copies of their data directories.",
             "--fresh-region": "You can only erase all regions together: --fresh",
         ]
-        guard let (option, way) = ways.first(where: { command.has($0.key) }) else { return }
-        throw ClusterError("\(option) is not supported when nodes run on other hosts", hint: way)
+        guard let (option, hint) = hints.first(where: { command.has($0.key) }) else { return }
+        throw ClusterError("\(option) is not supported when nodes run on other hosts", hint: hint)
     }
 
-    /// Of an order to the control API; nil for one that can be carried out.
-    public static func refusal(of path: String) -> APIError? {
-        let way: String
+    /// Returns the error for an unsupported control API request; nil if it is supported.
+    public static func rejection(of path: String) -> APIError? {
+        let hint: String
         switch path {
         case SupervisorAPI.planChange.path, SupervisorAPI.startChange.path:
-            way =
+            hint =
                 "Copy the new topology to all agents and restart them one by one; the list of "
                 + "nodes must stay the same."
-        case SupervisorAPI.upgrade.path: way = "Restart the agents one by one with the new binary."
+        case SupervisorAPI.upgrade.path: hint = "Restart the agents one by one with the new binary."
         case SupervisorAPI.saveSnapshot.path, SupervisorAPI.loadSnapshot.path:
-            way =
+            hint =
                 "Stop all agents and copy their data directories; to erase all data, attach "
                 + "with --fresh."
         default: return nil
         }
-        return APIError(409, "this command is not supported because \(self.elsewhere)", hint: way)
+        return APIError(409, "this command is not supported because \(self.remoteNodesReason)", hint: hint)
     }
 
-    /// Why one of the operations on backups, exports and imports cannot be; nil for those that can.
-    public static func refusal(ofOperation name: String, _ input: JSONValue) -> String? {
+    /// Returns why a backup, export or import operation is unsupported; nil if it is supported.
+    public static func rejection(ofOperation name: String, _ input: JSONValue) -> String? {
         let recovery = input["PointInTimeRecoverySpecification"]?["PointInTimeRecoveryEnabled"]
         guard !name.hasPrefix("Describe"), !name.hasPrefix("List"), recovery != false else {
             return nil
         }
-        return "\(name) needs a disk that all nodes share, and \(self.elsewhere)."
+        return "\(name) needs a disk that all nodes share, and \(self.remoteNodesReason)."
     }
 
-    /// Of a trigger that runs a command or writes a file.
-    public static let function = ClusterError(
-        "\(elsewhere), so they cannot run commands or write files on this machine",
+    /// The error for a trigger that runs a command or writes a file.
+    public static let triggerError = ClusterError(
+        "\(remoteNodesReason), so they cannot run commands or write files on this machine",
         hint: "Read the table's stream with an SDK instead."
     )
 }

@@ -7,22 +7,22 @@ public import Topology
 public struct ClusterPorts: Equatable, Sendable {
     public var gateway: UInt16
     public var control: UInt16
-    /// By rank.
+    /// The regional endpoint ports, by region rank.
     public var regions: [UInt16]
-    /// Where nodes answer clients, by id.
+    /// The nodes' client ports, by node id.
     public var clients: [UInt16]
-    /// Where nodes answer each other, by id.
+    /// The nodes' peer ports, by node id.
     var peers: [UInt16]
     /// The discovery port of the topology's DAX cluster, by rank; zero where there is none.
     public var dax: [UInt16] = []
-    /// Of the global endpoint's proxy and name server; zero where there is none.
+    /// The ports of the global endpoint's proxy and name server; zero where there is none.
     public var global: UInt16 = 0
     public var dns: UInt16 = 0
 
     /// Nil when the offset moves a port out of 1024…65535.
     public init?(_ topology: Topology, offset: Int) {
         func moved(_ port: UInt16) -> UInt16? {
-            // Of what is gone.
+            // Removed nodes and regions have port zero.
             guard port != 0 else { return 0 }
             let moved = Int(port) + offset
             return TopologyLimits.ports.contains(moved) ? UInt16(moved) : nil
@@ -50,8 +50,7 @@ public struct ClusterPorts: Equatable, Sendable {
         (self.global, self.dns) = (global, dns)
     }
 
-    /// The ports of a cluster as it is, which may have grown beyond the runs that its file has room
-    /// for.
+    /// Returns validated ports, since a cluster may have outgrown the ranges in its topology file.
     public static func checked(_ topology: Topology, offset: Int) throws(ClusterError)
         -> ClusterPorts
     {
@@ -73,11 +72,11 @@ public struct ClusterPorts: Equatable, Sendable {
         return ports
     }
 
-    /// The next offset at which nobody holds any port; nil when there is none.
+    /// Returns the next offset at which all ports are free; nil if there is none.
     public static func freeOffset(_ topology: Topology, from first: Int) -> Int? {
         stride(from: first, through: 40_000, by: 500).first { offset in
             guard let ports = ClusterPorts(topology, offset: offset) else { return false }
-            return ports.all(topology).allSatisfy { !isHeld(port: $0.port) }
+            return ports.all(topology).allSatisfy { !hasListener(port: $0.port) }
                 && (ports.dns == 0 || !Self.isHeldForUDP(ports.dns))
         }
     }
@@ -91,7 +90,7 @@ public struct ClusterPorts: Equatable, Sendable {
         }
     }
 
-    /// Where clients ask.
+    /// Returns the ports that clients connect to.
     public func endpoints(_ topology: Topology) -> [(port: UInt16, purpose: String)] {
         [(self.gateway, "the gateway")]
             + topology.presentRegions.map { (self.regions[Int($0.id.rank)], "region \($0.name)") }

@@ -1,12 +1,12 @@
 public import CommandKit
 public import Topology
 
-/// Reads data directories of stopped nodes; the program knows how, and the supervisor need not.
+/// Reads the data directories of stopped nodes, so the supervisor need not know their format.
 public struct DataReader: Sendable {
     /// A table, and the regions that it is in.
     public struct Table: Equatable, Sendable {
         public var name: String
-        /// A witness is among them.
+        /// The table's regions, including a witness.
         public var regions: [String]
         public var isStrong: Bool
 
@@ -20,24 +20,24 @@ public struct DataReader: Sendable {
     /// A node's copy of its region's catalog.
     public typealias Catalog = (version: UInt64, tables: [Table])
 
-    /// With the file of keys, where the data are encrypted.
+    /// Reads a node's catalog, using the key file if the data is encrypted.
     public typealias CatalogReader =
         @Sendable (_ directory: String, _ keysFile: String?) throws(ClusterError) -> Catalog
 
     public typealias Migrator = @Sendable (ClusterDirectory, Topology) throws(ClusterError) -> Void
 
-    /// The charter that a directory was last served under; nil when it has none.
-    public var charter: @Sendable (_ directory: String) -> Charter?
+    /// Returns the membership last stored in a data directory; nil if it has none.
+    public var membership: @Sendable (_ directory: String) -> ClusterMembership?
     public var catalog: CatalogReader
     /// Converts data of an earlier release, and rejects unsupported formats.
     public var migrate: Migrator
 
     public init(
-        charter: @escaping @Sendable (_ directory: String) -> Charter?,
+        membership: @escaping @Sendable (_ directory: String) -> ClusterMembership?,
         catalog: @escaping CatalogReader,
         migrate: @escaping Migrator = { _, _ in }
     ) {
-        self.charter = charter
+        self.membership = membership
         self.catalog = catalog
         self.migrate = migrate
     }

@@ -5,13 +5,13 @@ public import Topology
 
 /// A DAX cluster as it should be: its nodes, their ports and their settings.
 public struct DaxPlan: Equatable, Sendable {
-    /// Who wants it.
+    /// The source of the cluster's definition.
     public enum Origin: String, Sendable { case topology, api }
 
     public struct Node: Equatable, Sendable {
         public var name: String
         public var region: String
-        public var place: Int
+        public var index: Int
         public var zone: String
         public var port: UInt16
     }
@@ -19,7 +19,7 @@ public struct DaxPlan: Equatable, Sendable {
     public let name: String
     public let region: String
     public let origin: Origin
-    /// Where every node listens too, so that it outlives any of them.
+    /// The discovery port, on which every node listens so that it survives any node's failure.
     public let port: UInt16
     /// The gateway's port of its region.
     public let database: UInt16
@@ -38,9 +38,9 @@ public struct DaxPlan: Equatable, Sendable {
         (self.port, self.database, self.settings) = (ports.discovery, ports.database, settings)
         self.nodes = nodes.map { place, zone in
             Node(
-                name: DaxSettings.nodeName(region: region, cluster: name, place: place),
+                name: DaxSettings.nodeName(region: region, cluster: name, index: place),
                 region: region,
-                place: place,
+                index: place,
                 zone: zone,
                 port: UInt16(clamping: Int(ports.discovery) + 1 + place)
             )
@@ -63,7 +63,7 @@ public struct DaxPlan: Equatable, Sendable {
         }
     }
 
-    /// The word that means all its nodes: `us-east-1-dax`.
+    /// The name that selects all of the cluster's nodes: `us-east-1-dax`.
     public var label: String { DaxSettings.label(region: self.region, cluster: self.name) }
 
     /// Every port with what it is for.
@@ -93,7 +93,7 @@ public struct DaxPlan: Equatable, Sendable {
         return json
     }
 
-    /// What `atoll dax-node` reads.
+    /// Returns the configuration for `atoll dax-node`.
     public func configuration(lists: String, isClosedInside: Bool) -> JSONValue {
         [
             "cluster": .string(self.name), "region": .string(self.region),
@@ -110,13 +110,13 @@ public struct DaxPlan: Equatable, Sendable {
 extension DaxPlan.Node {
     public var status: DaxClusterStatus.Node {
         .init {
-            ($0.place, $0.name, $0.zone, $0.port) = (self.place, self.name, self.zone, self.port)
+            ($0.place, $0.name, $0.zone, $0.port) = (self.index, self.name, self.zone, self.port)
         }
     }
 
     var json: JSONValue {
         [
-            "place": .integer(self.place), "name": .string(self.name), "zone": .string(self.zone),
+            "place": .integer(self.index), "name": .string(self.name), "zone": .string(self.zone),
             "port": .integer(self.port),
         ]
     }

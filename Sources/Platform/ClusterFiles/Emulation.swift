@@ -57,13 +57,13 @@ extension ClusterDirectory {
         var text = "atoll: --like accepted these requests, which AWS would have rejected:\n"
         for group in groups.prefix(Self.reasonsShownMax) {
             let others =
-                group.count > 1 ? " and \(Figures.count(group.count - 1, "more table"))" : ""
-            let count = Figures.count(group.map(\.count).reduce(0, +), "request")
+                group.count > 1 ? " and \(DisplayFormat.count(group.count - 1, "more table"))" : ""
+            let count = DisplayFormat.count(group.map(\.count).reduce(0, +), "request")
             text += "  \(group[0].operation) \(Escape.terminal(group[0].table))\(others) (\(count))"
             text += "\n    \(Escape.terminal(group[0].reason, max: 300))\n"
         }
         let rest = groups.dropFirst(Self.reasonsShownMax).joined().map(\.count)
             .reduce(list.omitted, +)
-        return rest == 0 ? text : text + "  and \(Figures.count(rest, "more request"))\n"
+        return rest == 0 ? text : text + "  and \(DisplayFormat.count(rest, "more request"))\n"
     }
 }

@@ -2,15 +2,15 @@ import Ciphers
 public import CommandKit
 import UserText
 
-/// What the first bytes of a cluster's files tell of their keys.
+/// Inspects the encryption headers of a cluster's files.
 extension ClusterDirectory {
-    /// A file of keys does not tell: it stays when the data are begun anew.
+    /// Checks a node's file header, because a key file may remain from erased data.
     func isEncrypted(_ node: String) -> Bool {
         FileCipher.isHeader(FileCipher.header(at: self.dataDirectory(node) + "/db/CURRENT"))
     }
 
-    /// Refuses data that the keys of the cluster which is to have them would not open.
-    public func checkOpens(with target: ClusterDirectory) throws(ClusterError) {
+    /// Rejects data that the target cluster's keys cannot decrypt.
+    public func checkDecryptable(with target: ClusterDirectory) throws(ClusterError) {
         let entries = (try? FileTree.entries(in: self.path)) ?? []
         let headers = entries.map { FileCipher.header(at: self.path + "/" + $0.path) }
             .filter(FileCipher.isHeader)

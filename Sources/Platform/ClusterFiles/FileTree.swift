@@ -2,54 +2,54 @@ import Ciphers
 public import CommandKit
 import Glibc
 
-/// Copies of the files that make a cluster, as cheap as they can be.
+/// Copies a cluster's files as cheaply as possible.
 ///
-/// RocksDB never changes a table that it has finished, so those are hard links. All else is
-/// written on, journals even after they were given up, and is copied.
+/// Finished RocksDB SST files are immutable, so they are hard-linked. All other files, even retired
+/// journals, can be written again and are copied.
 public enum FileTree {
     /// A file or a folder.
     public struct Entry: Sendable {
-        /// Below the root.
+        /// The path relative to the root.
         public var path: String
-        /// Nil of a folder.
+        /// The file size; nil for a folder.
         public var bytes: Int?
     }
 
-    /// What a snapshot holds of a cluster's directory.
+    /// The parts of a cluster's directory that a snapshot includes.
     public static let folders = ["nodes", "vault", "buckets", "services", "functions"]
     public static let files = ["charter", "starts", "topology.yaml", "conflicts", "clocks"]
 
     private static let chunkBytes = 64 << 10
     /// The last bytes of a table of RocksDB.
-    private static let tableEnd: [UInt8] = [0xF7, 0xCF, 0xF4, 0x85, 0xB7, 0x41, 0xE2, 0x88]
+    private static let sstMagic: [UInt8] = [0xF7, 0xCF, 0xF4, 0x85, 0xB7, 0x41, 0xE2, 0x88]
 
-    /// All of these parts that is there, each folder before what it holds.
+    /// Lists the existing snapshot files, each folder before its contents.
     ///
-    /// - Throws: at a symbolic link or a device, which would mean something else elsewhere.
+    /// - Throws: for a symbolic link or a device, which is not portable.
     public static func entries(in root: String) throws(FileError) -> [Entry] {
         var entries: [Entry] = []
         var waiting = self.files + self.folders
         while let path = waiting.popLast() {
-            let whole = root + "/" + path
+            let fullPath = root + "/" + path
             var status = stat()
-            guard lstat(whole, &status) == 0 else {
+            guard lstat(fullPath, &status) == 0 else {
                 if errno == ENOENT { continue }
-                throw FileError("read", whole)
+                throw FileError("read", fullPath)
             }
             switch status.st_mode & S_IFMT {
             case S_IFDIR:
-                guard access(whole, R_OK) == 0 else { throw FileError("read", whole) }
+                guard access(fullPath, R_OK) == 0 else { throw FileError("read", fullPath) }
                 entries.append(Entry(path: path))
-                waiting += Files.names(in: whole).reversed().map { path + "/" + $0 }
+                waiting += Files.names(in: fullPath).reversed().map { path + "/" + $0 }
             case S_IFREG: entries.append(Entry(path: path, bytes: Int(status.st_size)))
             default:
-                throw FileError(operation: "save the link or device", path: whole, code: ENOTSUP)
+                throw FileError(operation: "save the link or device", path: fullPath, code: ENOTSUP)
             }
         }
         return entries
     }
 
-    /// Copies all parts into an empty folder; nobody may write to them meanwhile.
+    /// Copies the snapshot files into an empty folder; no process may write to them meanwhile.
     public static func copy(_ root: String, into target: String) throws(FileError) {
         for entry in try self.entries(in: root) {
             let (path, name) = (entry.path, entry.path.split(separator: "/").last ?? "")
@@ -64,15 +64,15 @@ public enum FileTree {
             if isOfNode || path.hasPrefix("vault/"), name.hasSuffix(".sst"),
                 !self.isEncrypted(source)
             {
-                // One that is still being written is no part of its database yet.
-                guard Files.tail(source, limit: 8) == self.tableEnd else { continue }
+                // An unfinished SST file is not part of its database yet.
+                guard Files.tail(source, limit: 8) == self.sstMagic else { continue }
                 if link(source, copy) == 0 { continue }
             }
             try self.copy(source, bytes: bytes, to: copy)
         }
     }
 
-    /// Of such a table nobody can tell without its key whether it is finished.
+    /// Whether a file is encrypted, in which case its footer cannot be checked without the key.
     private static func isEncrypted(_ path: String) -> Bool {
         FileCipher.isHeader(FileCipher.header(at: path))
     }
@@ -81,14 +81,14 @@ public enum FileTree {
         let file = open(source, O_RDONLY | O_CLOEXEC)
         guard file >= 0 else { throw FileError("read", source) }
         defer { close(file) }
-        let isWhole = try self.make(copy, bytes: bytes) { read(file, $0, $1) }
-        guard isWhole else { throw FileError(operation: "read", path: source, code: EIO) }
+        let isComplete = try self.writeSparseFile(copy, bytes: bytes) { read(file, $0, $1) }
+        guard isComplete else { throw FileError(operation: "read", path: source, code: EIO) }
     }
 
-    /// Makes a new file of what `read` gives, with holes for zeros: most of a young journal.
+    /// Creates a sparse file from the output of `read`, since a new journal is mostly zeros.
     ///
-    /// - Returns: false when `read` ended before there were so many bytes.
-    public static func make(
+    /// - Returns: false if the input ended early.
+    public static func writeSparseFile(
         _ path: String,
         bytes: Int,
         read: (UnsafeMutableRawPointer, Int) -> Int
@@ -103,7 +103,7 @@ public enum FileTree {
             let count = read(chunk, min(self.chunkBytes, bytes - done))
             guard count > 0 else { return false }
             let isZero = chunk.load(as: UInt8.self) == 0 && memcmp(chunk, chunk + 1, count - 1) == 0
-            // A write that is cut short does not say why.
+            // A short write does not set `errno`.
             errno = ENOSPC
             guard isZero || pwrite(file, chunk, count, done) == count else {
                 throw FileError("write", path)

@@ -17,24 +17,24 @@ public struct FunctionFolder {
         return FunctionDefinition(json)
     }
 
-    /// Defines a function, under a name like the wished one that no other function has.
+    /// Defines a function under a unique name that is based on the desired one.
     public func define(
         _ definition: FunctionDefinition,
-        like wish: String
+        like desiredName: String
     ) throws(FileError) -> String {
-        let letters = wish.filter { PlainName.isPlain(String($0), marks: "-_") }
+        let letters = desiredName.filter { PlainName.isPlain(String($0), punctuation: "-_") }
         let stem = letters.isEmpty ? "function" : String(letters.prefix(48))
         var name = stem
         var number = 2
         try Files.createDirectory(self.path)
-        // Somebody else may define one at the same moment.
+        // Another process may define a function concurrently.
         while try !Files.create(definition.json.serialized(), at: "\(self.path)/\(name).json"),
             self.definition(of: name) != definition
         {
             name = "\(stem)-\(number)"
             number += 1
         }
-        // The trigger that calls it may be on disk next.
+        // The function must be durable before the trigger that calls it.
         for path in ["\(self.path)/\(name).json", self.path, Files.directory(of: self.path)] {
             try Files.sync(path)
         }
@@ -49,10 +49,10 @@ public struct FunctionFolder {
 }
 
 extension FunctionDefinition {
-    /// For people.
+    /// A description for display.
     public var text: String {
         switch self {
-        case .command(let words, _, _): words.joined(separator: " ")
+        case .command(let arguments, _, _): arguments.joined(separator: " ")
         case .file(let file): "→ \(file)"
         }
     }

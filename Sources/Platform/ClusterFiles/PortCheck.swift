@@ -2,57 +2,54 @@ public import CommandKit
 public import EventLoop
 public import Primitives
 
-/// Finds out which ports of a cluster somebody else has, and gives those time who are just going.
+/// Finds the cluster ports that are in use, waiting briefly for exiting processes.
 @MainLoop public struct PortCheck {
-    public struct Taken: Equatable, Sendable {
+    public struct Conflict: Equatable, Sendable {
         public var port: UInt16
-        /// What the cluster wants it for, and who has it.
+        /// The port's purpose and its current holder.
         public var text: String
     }
 
     private let loop: EventLoop
-    private let isGoing: (UInt16) -> Bool
+    private let isHolderExiting: (UInt16) -> Bool
 
-    /// What a killed supervisor leaves ends by itself within this time, but for what is stuck.
-    public static let patience: Nanoseconds = .seconds(3)
+    /// The time within which a killed supervisor's children exit, unless they are stuck.
+    public static let timeout: Nanoseconds = .seconds(3)
 
-    /// - Parameters:
-    ///   - loop: the supervisor's loop.
-    ///   - isGoing: whether a port's holder is about to end.
-    public init(on loop: EventLoop, isGoing: @escaping (UInt16) -> Bool = PortCheck.isLeft) {
+    /// Creates a check; `isHolderExiting` returns whether a port's holder is about to exit.
+    public init(on loop: EventLoop, isHolderExiting: @escaping (UInt16) -> Bool = PortCheck.isHolderOrphaned) {
         self.loop = loop
-        self.isGoing = isGoing
+        self.isHolderExiting = isHolderExiting
     }
 
-    /// Whoever cannot be found may have ended since; and processes of a cluster end without their
-    /// supervisor.
-    public nonisolated static func isLeft(_ port: UInt16) -> Bool {
+    /// Whether a port's holder has vanished, or has lost its supervisor and will exit.
+    public nonisolated static func isHolderOrphaned(_ port: UInt16) -> Bool {
         guard let holder = portHolder(port) else { return true }
         guard holder.command.contains(" --die-with-parent") else { return false }
-        return ProcessTable.parent(of: holder.pid).map { Neighbours.cluster(of: $0) == nil } ?? true
+        return ProcessTable.parent(of: holder.pid).map { LocalClusterDiscovery.cluster(of: $0) == nil } ?? true
     }
 
-    /// Every port that is not free, once nobody is about to leave one.
-    public func taken(
+    /// Returns the ports that are still in use after waiting for exiting holders.
+    public func conflicts(
         _ ports: [(port: UInt16, purpose: String)],
         at address: ListenAddress = .loopback
-    ) async -> [Taken] {
-        let deadline = self.loop.now + Self.patience
+    ) async -> [Conflict] {
+        let deadline = self.loop.now + Self.timeout
         while true {
-            let taken = ports.compactMap { self.find($0.port, address, $0.purpose) }
-            guard self.loop.now < deadline, taken.contains(where: { self.isGoing($0.port) }) else {
+            let taken = ports.compactMap { self.probe($0.port, at: address, purpose: $0.purpose) }
+            guard self.loop.now < deadline, taken.contains(where: { self.isHolderExiting($0.port) }) else {
                 return taken
             }
             await self.loop.sleep(milliseconds: 50)
         }
     }
 
-    private func find(_ port: UInt16, _ address: ListenAddress, _ purpose: String) -> Taken? {
+    private func probe(_ port: UInt16, at address: ListenAddress, purpose: String) -> Conflict? {
         do throws(LoopError) {
             try self.loop.listen(port: port, at: address) { $0.abort() }.close()
             return nil
         } catch {
-            return Taken(port: port, text: "\(purpose): \(error.description)")
+            return Conflict(port: port, text: "\(purpose): \(error.description)")
         }
     }
 }

@@ -2,19 +2,19 @@ public import CommandKit
 public import Topology
 
 extension StartCommand {
-    /// The same on ports that are free.
+    /// Returns this command line with a free port offset.
     public func onFreePorts(_ topology: Topology, beyond offset: Int) -> String {
         self.line(adding: [Self.freePorts(topology, beyond: offset)])
     }
 
-    /// The same as another cluster, beside one that runs here under its name.
-    public func beside(_ cluster: String, _ topology: Topology, offset: Int) -> String {
+    /// Returns this command line with a new name and free ports, to run beside an existing cluster.
+    public func asSecondCluster(_ cluster: String, _ topology: Topology, offset: Int) -> String {
         let start = cluster.prefix(TopologyLimits.clusterNameBytesMax - 3)
         let name = (2...99).lazy.map { "\(start)-\($0)" }.first {
             !Files.exists(ClusterDirectory(cluster: $0).path)
         }
         return self.line(
-            without: Self.aboutData,
+            without: Self.dataResetOptions,
             adding: [("--cluster", name ?? "NAME"), Self.freePorts(topology, beyond: offset)]
         )
     }

@@ -1,9 +1,9 @@
 public import CommandKit
 
-/// The number of its last start, or stop, that each node's data were seen with: the file `starts`.
+/// Records the last start or stop number seen in each node's data, in the file `starts`.
 ///
-/// A node refuses data with a smaller one. Only what was seen on a disk that served is entered, so
-/// a node that missed a start is let in, and a ledger that is lost or old refuses nobody.
+/// A node rejects data with a lower number. Only numbers seen on a serving disk are recorded, so a
+/// node that missed a start is accepted, and a lost or stale ledger rejects no node.
 public struct StartLedger {
     private let directory: ClusterDirectory
     private var numbers: [String: UInt32] = [:]
@@ -17,32 +17,32 @@ public struct StartLedger {
         }
     }
 
-    /// Zero where none is known.
-    public func last(of node: String) -> UInt32 { self.numbers[node] ?? 0 }
+    /// Returns a node's recorded number; zero if unknown.
+    public func lastStartNumber(of node: String) -> UInt32 { self.numbers[node] ?? 0 }
 
     /// Whether a node's data are of an earlier start than its last one.
     public func isBehind(_ node: String) -> Bool {
-        self.number(of: node).map { $0 < self.last(of: node) } ?? false
+        self.storedStartNumber(of: node).map { $0 < self.lastStartNumber(of: node) } ?? false
     }
 
-    /// Enters what the data of these nodes say now.
-    public mutating func note(_ nodes: [String]) {
+    /// Records the numbers currently stored in these nodes' data.
+    public mutating func recordStarts(_ nodes: [String]) {
         let former = self.numbers
         for node in nodes {
-            if let number = self.number(of: node) { self.numbers[node] = number }
+            if let number = self.storedStartNumber(of: node) { self.numbers[node] = number }
         }
         guard self.numbers != former else { return }
         let text = self.numbers.sorted { $0.key < $1.key }.map { "\($0.key) \($0.value)\n" }
-        // Without it the next start is only less suspicious.
+        // A failed write only weakens the check at the next start.
         try? Files.write(Array(text.joined().utf8), to: self.directory.starts)
     }
 
-    private func number(of node: String) -> UInt32? {
-        Self.number(in: self.directory.dataDirectory(node))
+    private func storedStartNumber(of node: String) -> UInt32? {
+        Self.storedStartNumber(in: self.directory.dataDirectory(node))
     }
 
-    /// What a node's data directory says of itself.
-    public static func number(in data: String) -> UInt32? {
+    /// Reads the start number from a node's data directory.
+    public static func storedStartNumber(in data: String) -> UInt32? {
         let bytes = try? Files.read(data + "/start")
         guard let bytes, bytes.last == 0x0A else { return nil }
         return UInt32(String(decoding: bytes.dropLast(), as: UTF8.self))

@@ -3,7 +3,7 @@ import Topology
 public import Tracing
 
 extension ParsedCommand {
-    /// What `--traces` and `--trace-share` say; nil without them.
+    /// Parses `--traces` and `--trace-share`; nil without them.
     public func traces() throws(UsageError) -> TraceSettings? {
         let example = "For example: --traces http://localhost:4318 --trace-share 10%"
         guard let address = self.value("--traces") else {
@@ -28,7 +28,7 @@ extension ParsedCommand {
 extension TraceSettings {
     public var shareText: String { Quantity.text(partsPerMillion: self.millionths) }
 
-    /// For the gateway, which decides what is traced.
-    public var gatewayWords: [String] { self.nodeWords + ["--trace-share", self.shareText] }
-    public var nodeWords: [String] { ["--traces", self.address] }
+    /// The arguments for the gateway, which makes the sampling decision.
+    public var gatewayArguments: [String] { self.nodeArguments + ["--trace-share", self.shareText] }
+    public var nodeArguments: [String] { ["--traces", self.address] }
 }

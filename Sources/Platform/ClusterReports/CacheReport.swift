@@ -13,29 +13,29 @@ extension DaxClusterStatus.Node {
 }
 
 extension DaxClusterStatus {
-    public static let wayToOne =
+    public static let setupHint =
         "Add \"dax: {nodes: 3}\" to the topology, or start the example: atoll up cached"
 
     /// A name is unique only within a region.
     public var id: String { "\(self.region)/\(self.name)" }
 
     /// The node whose entries represent the cluster: the primary, or else any that responds.
-    public var speaker: Node? {
-        let heard = self.nodes.filter { $0.status != nil }
-        return heard.first { $0.name == self.primary } ?? heard.first
+    public var representativeNode: Node? {
+        let responding = self.nodes.filter { $0.status != nil }
+        return responding.first { $0.name == self.primary } ?? responding.first
     }
 
     /// The counters of the nodes that respond; nil if none does.
     public var totals: SupervisorAPI.DaxUse.Totals? {
-        guard let ages = self.speaker?.status?.ages else { return nil }
-        let heard = self.nodes.compactMap(\.status)
-        let rows = heard.flatMap(\.tables)
+        guard let ages = self.representativeNode?.status?.ages else { return nil }
+        let responding = self.nodes.compactMap(\.status)
+        let rows = responding.flatMap(\.tables)
         var parts = SupervisorAPI.DaxUse.Breakdown()
-        parts.isWhole = heard.count == self.nodes.count
+        parts.isWhole = responding.count == self.nodes.count
         parts.tables = Dictionary(grouping: rows, by: \.name).sorted { $0.key < $1.key }
             .map { .init(summing: $0.value, name: $0.key) }
         (parts.ages.boundsNs, parts.ages.held) = (ages.boundsNs, ages.entries)
-        parts.ages.served = heard.dropFirst().reduce(heard[0].ages.hits) {
+        parts.ages.served = responding.dropFirst().reduce(responding[0].ages.hits) {
             zip($0, $1.ages.hits).map { $0 &+ $1 }
         }
         return .init(.init(summing: rows), parts)

@@ -3,12 +3,12 @@ public import ControlAPI
 
 /// Renders a plan for a membership change.
 extension ChangePlan {
-    /// What differs, and what would move.
+    /// Renders the differences and the planned moves.
     public func text(_ style: TextStyle) -> String {
         guard !self.differences.isEmpty else { return "" }
         var table = ReportTable(indent: 2, headings: ["what", "current", "desired", ""])
         for row in self.differences {
-            table.row([.plain(row.what), .plain(row.now), .plain(row.wished), .dim(row.steps)])
+            table.addRow([.plain(row.what), .plain(row.now), .plain(row.wished), .dim(row.steps)])
         }
         let moves = self.moves.filter { $0.replicas != 0 }.map {
             "  \($0.region): \($0.share($0.byRing)) will move; \($0.idealText)\n"
@@ -16,7 +16,7 @@ extension ChangePlan {
         return table.rendered(style) + moves.joined()
     }
 
-    public func refusalText(_ style: TextStyle) -> String {
+    public func rejectionText(_ style: TextStyle) -> String {
         self.refusals.map { style.red("rejected: ") + "\($0.reason)\n  \($0.wayOut)\n" }.joined()
     }
 }
@@ -26,7 +26,7 @@ extension ChangeStatus.Moves {
     fileprivate func share(_ count: Int) -> String {
         let all = self.replicas
         let percent = all == 0 ? "" : " (\((100 * count + all / 2) / all) %)"
-        return "\(count) of \(Figures.count(all, "replica"))" + percent
+        return "\(count) of \(DisplayFormat.count(all, "replica"))" + percent
     }
 
     fileprivate var idealText: String { "an even distribution would move \(self.ideal)" }
@@ -48,7 +48,7 @@ extension ChangeStatus {
 
     /// How the change ended, in a few words.
     public func outcome(_ style: TextStyle) -> String {
-        let time = Figures.duration(self.elapsedMs * 1_000_000)
+        let time = DisplayFormat.duration(self.elapsedMs * 1_000_000)
         switch self.state {
         case "done": return style.green("done") + " in \(time)"
         case "unproved": return style.yellow("done in \(time), but not fully verified")
@@ -65,7 +65,7 @@ extension ChangeStatus {
             headings: ["node", "replicas before", "now", "leads", ""]
         )
         for node in self.nodes {
-            table.row([
+            table.addRow([
                 .plain(node.name), .count(node.before), .count(node.replicas), .count(node.leads),
                 .dim(node.standing == "gone" ? "removed" : node.before == nil ? "added" : ""),
             ])
@@ -81,9 +81,9 @@ extension ChangeStatus {
 
     private func text(of moves: Moves) -> String {
         let text =
-            "\(moves.region): \(moves.share(moves.moved)) moved, \(Figures.bytes(moves.bytes))"
+            "\(moves.region): \(moves.share(moves.moved)) moved, \(DisplayFormat.bytes(moves.bytes))"
         guard !self.resumed else { return text + ", since the cluster started" }
         return text + "; planned: \(moves.byRing), \(moves.idealText)"
-            + (moves.undone == 0 ? "" : "; \(Figures.count(moves.undone, "move")) rolled back")
+            + (moves.undone == 0 ? "" : "; \(DisplayFormat.count(moves.undone, "move")) rolled back")
     }
 }

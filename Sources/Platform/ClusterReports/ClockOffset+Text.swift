@@ -12,6 +12,6 @@ extension ClockOffset {
     public var text: String {
         let error = min(self.error, .max / 2) + 100_000
         return (self.nanoseconds < 0 ? "-" : "+")
-            + "\(Figures.milliseconds(self.nanoseconds.magnitude)) ± \(Figures.milliseconds(error))"
+            + "\(DisplayFormat.milliseconds(self.nanoseconds.magnitude)) ± \(DisplayFormat.milliseconds(error))"
     }
 }

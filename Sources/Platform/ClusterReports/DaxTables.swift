@@ -18,7 +18,7 @@ public struct DaxTables {
             headings: ["DAX", "DAX client endpoint", "SDK endpoint", "nodes"]
         )
         for cluster in self.clusters {
-            table.row([
+            table.addRow([
                 .plain(Self.title(cluster)), .plain(cluster.url),
                 .plain(cluster.endpoint),
                 .number("\(cluster.nodes.count)"),
@@ -31,16 +31,16 @@ public struct DaxTables {
     public var nodes: String {
         var table = ReportTable(
             headings: ["DAX", "node", "state", "role", "pid", "port", "items", "up"],
-            conceding: [.drop("up"), .drop("port"), .drop("pid")]
+            shrinking: [.drop("up"), .drop("port"), .drop("pid")]
         )
         for cluster in self.clusters {
             for (index, node) in cluster.nodes.enumerated() {
-                table.row([
+                table.addRow([
                     .plain(index == 0 ? Self.title(cluster) : ""),
                     .plain(node.name), Self.state(node),
                     .plain(node.status?.role ?? "–"), .count(node.pid), .count(node.port),
                     .count(node.status?.items),
-                    .number(node.status.map { Figures.duration($0.uptimeNs) } ?? "–"),
+                    .number(node.status.map { DisplayFormat.duration($0.uptimeNs) } ?? "–"),
                 ])
             }
         }

@@ -18,32 +18,32 @@ public struct HostView {
             indent: indent,
             headings: ["host", "agents", "round trip", "clock offset from this machine"]
         )
-        var troubles = ""
+        var errors = ""
         for host in self.hosts {
             let agents = host.agents
-            let unheard = agents.filter { $0.trouble != nil }
-            let trip = host.roundTripUs.map { Figures.duration($0 * 1_000) }
-            table.row([
+            let unreachable = agents.filter { $0.trouble != nil }
+            let trip = host.roundTripUs.map { DisplayFormat.duration($0 * 1_000) }
+            table.addRow([
                 .plain(host.host),
-                unheard.isEmpty
+                unreachable.isEmpty
                     ? .number("\(agents.count)")
-                    : .warningNumber("\(agents.count - unheard.count) of \(agents.count)"),
+                    : .warningNumber("\(agents.count - unreachable.count) of \(agents.count)"),
                 .number(trip ?? "–"), Self.cell(ClockOffset(host.clockOffsetNs, host.clockErrorNs)),
             ])
-            troubles += unheard.map { String(repeating: " ", count: indent) + self.line($0) }
+            errors += unreachable.map { String(repeating: " ", count: indent) + self.line($0) }
                 .joined()
         }
         for cut in self.cuts {
-            troubles += self.style.red("\(cut.from) cannot reach \(cut.to)")
-            troubles += ": \(cut.source) has no connection to \(cut.target), port \(cut.port)\n"
+            errors += self.style.red("\(cut.from) cannot reach \(cut.to)")
+            errors += ": \(cut.source) has no connection to \(cut.target), port \(cut.port)\n"
         }
-        return table.rendered(self.style) + troubles
+        return table.rendered(self.style) + errors
     }
 
     private func line(_ agent: HostStatus.Agent) -> String {
-        let heard = agent.heardAgoMs.map { "\(Figures.duration($0 * 1_000_000)) ago" }
+        let lastContact = agent.heardAgoMs.map { "\(DisplayFormat.duration($0 * 1_000_000)) ago" }
         return self.style.yellow("the agent of \(agent.node) ")
-            + "\(agent.trouble ?? "?"); last contact: \(heard ?? "never")\n"
+            + "\(agent.trouble ?? "?"); last contact: \(lastContact ?? "never")\n"
     }
 
     /// Highlights an offset that exceeds its error bound.

@@ -7,7 +7,7 @@ public struct KeySpan: Hashable, Comparable, Sendable {
     public var to: String
 
     /// The range of all keys; its end sorts after every hexadecimal string.
-    public static let whole = KeySpan(from: "0000000000000000", to: nil)
+    public static let all = KeySpan(from: "0000000000000000", to: nil)
 
     /// A nil `to` is the end of the table.
     public init(from: String, to: String?) {
@@ -15,20 +15,20 @@ public struct KeySpan: Hashable, Comparable, Sendable {
         self.to = to ?? "g"
     }
 
-    public static func < (lhs: Self, rhs: Self) -> Bool { (lhs.from, lhs.to) < (rhs.from, rhs.to) }
+    public static func < (_ lhs: Self, _ rhs: Self) -> Bool { (lhs.from, lhs.to) < (rhs.from, rhs.to) }
 
     /// Returns the token at the start of a boundary; the end of the table has the maximum token.
-    public static func token(of place: String) -> UInt64 {
-        UInt64(place.prefix(16), radix: 16) ?? .max
+    public static func token(of boundary: String) -> UInt64 {
+        UInt64(boundary.prefix(16), radix: 16) ?? .max
     }
 
-    public static func place(of token: UInt64) -> String {
+    public static func boundary(of token: UInt64) -> String {
         let digits = String(token, radix: 16)
         return String(repeating: "0", count: 16 - digits.count) + digits
     }
 
     /// Returns the intersection; nil if it is empty.
-    public func shared(with other: KeySpan) -> KeySpan? {
+    public func intersection(with other: KeySpan) -> KeySpan? {
         let span = KeySpan(from: max(self.from, other.from), to: min(self.to, other.to))
         return span.from < span.to ? span : nil
     }
@@ -38,7 +38,7 @@ public struct KeySpan: Hashable, Comparable, Sendable {
     }
 
     /// Returns the parts of this span that are outside another.
-    public func without(_ other: KeySpan) -> [KeySpan] {
+    public func subtracting(_ other: KeySpan) -> [KeySpan] {
         [
             KeySpan(from: self.from, to: min(self.to, other.from)),
             KeySpan(from: max(self.from, other.to), to: self.to),
@@ -46,12 +46,12 @@ public struct KeySpan: Hashable, Comparable, Sendable {
     }
 
     /// Splits this span at sorted boundaries inside it.
-    public func cut(at places: [String]) -> [KeySpan] {
-        zip([self.from] + places, places + [self.to]).map { KeySpan(from: $0, to: $1) }
+    public func split(at boundaries: [String]) -> [KeySpan] {
+        zip([self.from] + boundaries, boundaries + [self.to]).map { KeySpan(from: $0, to: $1) }
     }
 
     /// Merges overlapping and adjacent spans, and sorts the result.
-    public static func joined(_ spans: [KeySpan]) -> [KeySpan] {
+    public static func merged(_ spans: [KeySpan]) -> [KeySpan] {
         var joined: [KeySpan] = []
         for span in spans.sorted() {
             if let last = joined.last, span.from <= last.to {

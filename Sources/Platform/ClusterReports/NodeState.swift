@@ -12,8 +12,8 @@ public struct NodeState: Sendable {
     /// Whether the region's catalog has a leader, or had one very recently.
     public var hasCatalog = true
     /// False from the erasure of the node's disk until it is seen to be fully rebuilt.
-    public var isRefilled = true
-    public var filling: RebuildProgress?
+    public var isRebuilt = true
+    public var rebuildProgress: RebuildProgress?
 
     public init(phase: String, report: NodeAPI.Status?) {
         self.phase = phase
@@ -28,7 +28,7 @@ public struct NodeState: Sendable {
         if ["full", "fails"].contains(health.disk) { return "disk \(health.disk)" }
         let hasServed = self.phase == "ready"
         guard self.hasCatalog, !hasServed || health.ready else { return "leaderless" }
-        let isRefilled = self.isRefilled && self.filling?.refilling ?? 0 == 0
-        return hasServed && !isRefilled ? "refilling" : self.phase
+        let isRebuilt = self.isRebuilt && self.rebuildProgress?.refilling ?? 0 == 0
+        return hasServed && !isRebuilt ? "refilling" : self.phase
     }
 }

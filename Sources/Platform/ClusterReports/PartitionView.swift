@@ -33,16 +33,16 @@ public struct PartitionView {
             headings: [
                 "partition", "from", "to", "items", "bytes", "reads/s", "writes/s", "leader", "",
             ],
-            conceding: [.drop("to"), .drop("items"), .shorten("from", to: 12)]
+            shrinking: [.drop("to"), .drop("items"), .shorten("from", to: 12)]
         )
-        for partition in partitions { grid.row(Self.row(partition)) }
-        let born = table.bornWith
+        for partition in partitions { grid.addRow(Self.row(partition)) }
+        let initialCount = table.bornWith
         let head =
             self.style.bold(Self.name(table.table, index: table.index)) + " in \(table.region): "
-            + Figures.count(partitions.count, "partition")
-            + (born == partitions.count ? "" : ", initially \(born)")
+            + DisplayFormat.count(partitions.count, "partition")
+            + (initialCount == partitions.count ? "" : ", initially \(initialCount)")
         let lines =
-            Self.obstacles(partitions).map(self.style.yellow) + Self.hottest(partitions)
+            Self.splitBlockers(partitions).map(self.style.yellow) + Self.hotKeyLines(partitions)
             + table.underWay.map {
                 self.style.yellow("in progress") + ": " + Self.progress($0)
             }
@@ -56,41 +56,41 @@ public struct PartitionView {
     }
 
     private static func row(_ row: Listing.Partition) -> [TableCell] {
-        let reads = Measured(exact: row.readUnits, least: row.readUnitsMin, most: row.readUnitsMax)
-        let writes = Measured(
+        let reads = BoundedMetric(exact: row.readUnits, lowerBound: row.readUnitsMin, upperBound: row.readUnitsMax)
+        let writes = BoundedMetric(
             exact: row.writeUnits,
-            least: row.writeUnitsMin,
-            most: row.writeUnitsMax
+            lowerBound: row.writeUnitsMin,
+            upperBound: row.writeUnitsMax
         )
         return [
             .number("\(row.place)"),
-            .plain(Self.place(row.from, row.fromKey)), .plain(Self.place(row.to, row.toKey)),
-            .number(row.items?.description ?? "–"), .number(row.bytes.map(Figures.bytes) ?? "–"),
+            .plain(Self.boundaryText(row.from, key: row.fromKey)), .plain(Self.boundaryText(row.to, key: row.toKey)),
+            .number(row.items?.description ?? "–"), .number(row.bytes.map(DisplayFormat.bytes) ?? "–"),
             .number(reads.text()), .number(writes.text()),
             row.leader.map(TableCell.plain) ?? .bad("none"),
-            .warning(row.hotForNs.map { "hot for " + Figures.duration($0) } ?? ""),
+            .warning(row.hotForNs.map { "hot for " + DisplayFormat.duration($0) } ?? ""),
         ]
     }
 
     /// A boundary's position on the token ring, and its key if it is inside an item collection.
-    private static func place(_ boundary: String?, _ key: String?) -> String {
-        let token = KeySpan.token(of: boundary ?? KeySpan.whole.to)
+    private static func boundaryText(_ boundary: String?, key: String?) -> String {
+        let token = KeySpan.token(of: boundary ?? KeySpan.all.to)
         let hundredths = (token.multipliedFullWidth(by: 20_000).high + 1) / 2
         let share = "\(hundredths / 100).\(String(100 + hundredths % 100).dropFirst())%"
         return share + (key.map { " " + Escape.terminal($0, max: 40) } ?? "")
     }
 
-    private static func obstacles(_ partitions: [Listing.Partition]) -> [String] {
+    private static func splitBlockers(_ partitions: [Listing.Partition]) -> [String] {
         partitions.compactMap { partition in
             partition.obstacle.map { "partition \(partition.place) cannot be split: \($0)" }
         }
     }
 
     /// Lists keys whose lower bound is half their upper bound or more; the rest is sketch noise.
-    private static func hottest(_ partitions: [Listing.Partition]) -> [String] {
+    private static func hotKeyLines(_ partitions: [Listing.Partition]) -> [String] {
         var lines: [(least: UInt64, text: String)] = []
         for partition in partitions {
-            let place = partition.place
+            let index = partition.place
             for key in partition.hottestKeys {
                 let least = key.unitsMin
                 var rate = "≥ \(least)"
@@ -101,7 +101,7 @@ public struct PartitionView {
                 guard least > 0 else { continue }
                 let name = Escape.terminal(key.key, max: 60)
                 lines.append(
-                    (least, "hot key: \(name) consumes \(rate) units/s, in partition \(place)")
+                    (least, "hot key: \(name) consumes \(rate) units/s, in partition \(index)")
                 )
             }
         }
@@ -109,42 +109,42 @@ public struct PartitionView {
     }
 
     /// Describes a split or merge: `split of 0.00% to 25.00% at 12.50%, due to size`.
-    public static func story(_ succession: NodeAPI.Succession) -> String {
+    public static func describeRepartition(_ repartition: NodeAPI.Succession) -> String {
         let cause =
-            switch succession.cause {
+            switch repartition.cause {
             case "size": "due to size"
             case "heat": "due to load"
             case "cold": "due to low load"
             default: "requested manually"
             }
-        return "\(succession.kind) of \(Self.place(succession.from, succession.fromKey)) to "
-            + "\(Self.place(succession.to, succession.toKey)) at "
-            + "\(Self.place(succession.at, succession.atKey)), \(cause)"
-            + (succession.phase == "abandoned" ? ": aborted" : "")
+        return "\(repartition.kind) of \(Self.boundaryText(repartition.from, key: repartition.fromKey)) to "
+            + "\(Self.boundaryText(repartition.to, key: repartition.toKey)) at "
+            + "\(Self.boundaryText(repartition.at, key: repartition.atKey)), \(cause)"
+            + (repartition.phase == "abandoned" ? ": aborted" : "")
     }
 
-    public static func progress(_ succession: Listing.UnderWay) -> String {
-        let (copied, all) = (succession.bytesCopied, succession.bytes)
-        let sizes = [copied, all].map { $0.map(Figures.bytes) ?? "?" }
-        let isFilling = succession.phase != "closing"
-        return Self.story(succession.base) + ": "
+    public static func progress(_ repartition: Listing.InFlightRepartition) -> String {
+        let (copied, all) = (repartition.bytesCopied, repartition.bytes)
+        let sizes = [copied, all].map { $0.map(DisplayFormat.bytes) ?? "?" }
+        let isFilling = repartition.phase != "closing"
+        return Self.describeRepartition(repartition.base) + ": "
             + (isFilling ? "\(sizes[0]) of \(sizes[1]) copied" : "switching over")
     }
 
     /// Lists the retired partitions that are waiting, and counts the rest, which may be hundreds.
     private static func retired(_ partitions: [Listing.Retired]) -> [String] {
         let waiting = partitions.filter { !$0.waitsFor.isEmpty }
-        let kept = Figures.count(partitions.count - waiting.count, "partition")
+        let kept = DisplayFormat.count(partitions.count - waiting.count, "partition")
         return waiting.map {
-            "retired: \(Self.place($0.from, $0.fromKey)) to \(Self.place($0.to, $0.toKey)), "
-                + "waiting for " + $0.waitsFor.map(Self.awaited).joined(separator: ", ")
+            "retired: \(Self.boundaryText($0.from, key: $0.fromKey)) to \(Self.boundaryText($0.to, key: $0.toKey)), "
+                + "waiting for " + $0.waitsFor.map(Self.waitReasonText).joined(separator: ", ")
         }
             + (waiting.count == partitions.count
                 ? [] : ["retired: \(kept), kept temporarily for delayed requests and transactions"])
     }
 
     /// Translates a value of `waitsFor`, which must stay stable in JSON, for display.
-    private static func awaited(_ value: String) -> String {
+    private static func waitReasonText(_ value: String) -> String {
         switch value {
         case "the end of its shards": "its stream shards to expire"
         case "the end of its conflicts": "its conflict records to expire"
@@ -152,22 +152,22 @@ public struct PartitionView {
         }
     }
 
-    private static func history(_ successions: [NodeAPI.Succession]) -> [String] {
-        let earlier = successions.count - Self.historyMax
+    private static func history(_ repartitions: [NodeAPI.Succession]) -> [String] {
+        let earlier = repartitions.count - Self.historyMax
         return (earlier > 0 ? ["\(earlier) earlier splits and merges: --json"] : [])
-            + successions.suffix(Self.historyMax).map { succession in
-                let time = succession.endedAtNs.map { TimeText.moment($0) } ?? "?"
-                return "\(time) \(Self.story(succession))"
+            + repartitions.suffix(Self.historyMax).map { repartition in
+                let time = repartition.endedAtNs.map { TimeText.localTime($0) } ?? "?"
+                return "\(time) \(Self.describeRepartition(repartition))"
             }
     }
 
     private var limits: String {
         let limits = self.report.limits ?? .init()
-        let period = self.report.periodNs.map { " in the last " + Figures.duration($0) }
+        let period = self.report.periodNs.map { " in the last " + DisplayFormat.duration($0) }
         return self.style.dim(
             "capacity units per second\(period ?? ""); a partition splits above "
-                + "\(Figures.bytes(limits.bytes)), or after "
-                + "\(Figures.duration(limits.splitAfterNs)) of \(limits.readUnits) reads/s "
+                + "\(DisplayFormat.bytes(limits.bytes)), or after "
+                + "\(DisplayFormat.duration(limits.splitAfterNs)) of \(limits.readUnits) reads/s "
                 + "or \(limits.writeUnits) writes/s"
         ) + "\n"
     }

@@ -16,22 +16,22 @@ public struct RouteView {
 
     /// The output of `atoll route`.
     public var text: String {
-        func time(_ span: UInt64) -> String { Figures.duration(.milliseconds(span)) }
+        func time(_ span: UInt64) -> String { DisplayFormat.duration(.milliseconds(span)) }
         let events = self.routing.events.suffix(Self.eventsShown).map { event in
-            self.style.dim("\(self.age(event.at)) ago: ") + Self.sentence(event) + "\n"
+            self.style.dim("\(self.age(event.at)) ago: ") + Self.describeEvent(event) + "\n"
         }
         let read = self.routing.table.map {
             "each health check is a strongly consistent Scan of \($0) and counts toward its "
                 + "metrics and cost\n"
         }
-        return self.doors + (read ?? "")
+        return self.endpoints + (read ?? "")
             + "health checks every \(time(self.routing.intervalMs)), failure threshold "
             + "\(self.routing.threshold); DNS TTL \(time(self.routing.ttlMs))\n\n" + self.table
             + (events.isEmpty ? "" : "\n" + events.joined())
     }
 
     /// The lines that explain how to reach the global endpoint.
-    public var doors: String {
+    public var endpoints: String {
         "global endpoint \(self.url), \(self.routing.policy) routing\n  dig "
             + "@127.0.0.1 -p \(self.routing.dnsPort) \(RouteName.global.text)\n"
     }
@@ -43,15 +43,15 @@ public struct RouteView {
         let answered = Set(self.routing.answers.flatMap { $0.regions }).sorted()
         let target =
             answered.isEmpty ? self.style.red("no address") : NameList.text(answered, max: 4)
-        let troubles = ["unhealthy", "switched off", "joining", "leaving"].map { word in
-            let names = regions.filter { Self.troubles(of: $0).contains(word) }.map(\.region)
+        let problems = ["unhealthy", "switched off", "joining", "leaving"].map { word in
+            let names = regions.filter { Self.problems(of: $0).contains(word) }.map(\.region)
             return names.isEmpty
                 ? "" : "; " + self.style.yellow("\(word): \(NameList.text(names, max: 4))")
         }
-        return "global endpoint \(self.url) routes to \(target)\(troubles.joined())\n"
+        return "global endpoint \(self.url) routes to \(target)\(problems.joined())\n"
     }
 
-    private static func troubles(of region: GatewayAPI.Routing.Region) -> [String] {
+    private static func problems(of region: GatewayAPI.Routing.Region) -> [String] {
         (region.healthy ? [] : ["unhealthy"])
             + (region.on ? [] : [region.withheld.flatMap { $0 } ?? "switched off"])
     }
@@ -64,21 +64,21 @@ public struct RouteView {
                 "region", "address", "health", "for", "control", "DNS answer",
                 "cached by proxy",
             ],
-            conceding: [.drop("address"), .drop("for")]
+            shrinking: [.drop("address"), .drop("for")]
         )
-        for (region, answer) in zip(self.routing.regions, self.routing.answers) {
-            let told = answer.regions.joined(separator: ", ")
-            let held = answer.heldForMs.map {
-                "\(answer.held ?? "nothing") for \(Figures.duration(.milliseconds($0)))"
+        for (region, response) in zip(self.routing.regions, self.routing.answers) {
+            let resolved = response.regions.joined(separator: ", ")
+            let cached = response.heldForMs.map {
+                "\(response.held ?? "nothing") for \(DisplayFormat.duration(.milliseconds($0)))"
             }
             let off = "off" + (region.withheld?.map { " while \($0)" } ?? "")
-            table.row([
+            table.addRow([
                 .plain(region.region),
                 region.emptyRecord
                     ? .bad("none") : .plain(region.address),
                 self.health(region), .number(self.age(region.since)),
                 region.on ? .plain("on") : .warning(off),
-                told.isEmpty ? .bad("nothing") : .plain(told), .plain(held ?? "–"),
+                resolved.isEmpty ? .bad("nothing") : .plain(resolved), .plain(cached ?? "–"),
             ])
         }
         return table.rendered(self.style)
@@ -95,10 +95,10 @@ public struct RouteView {
 
     private func age(_ time: UInt64) -> String {
         let now = self.routing.now
-        return Figures.duration(now - min(now, time))
+        return DisplayFormat.duration(now - min(now, time))
     }
 
-    private static func sentence(_ event: GatewayAPI.Routing.Event) -> String {
+    private static func describeEvent(_ event: GatewayAPI.Routing.Event) -> String {
         guard let kind = RouteEvent.Kind(rawValue: event.kind) else { return "?" }
         let region = event.region
         let clients = "clients" + (event.from.map { " in \($0)" } ?? "")
@@ -110,7 +110,7 @@ public struct RouteView {
         case .switchedOn: "\(region) is switched on"
         case .recordEmptied: "the DNS record of \(region) is empty"
         case .recordRestored: "the DNS record of \(region) is restored"
-        case .answerChanged: "DNS returns \(region.isEmpty ? "no address" : region) to \(clients)"
+        case .responseChanged: "DNS returns \(region.isEmpty ? "no address" : region) to \(clients)"
         case .redirected: "the proxy sends \(clients) to \(region)"
         }
     }

@@ -10,7 +10,7 @@ public struct StrongTable: Sendable {
     enum State: String, CaseIterable {
         /// The table was dissolved, and this remaining replica serves without the others.
         case alone
-        case level
+        case caughtUp = "level"
         case electing
         /// A partition's voter is not reporting: it has no local leader, or is being created.
         case unknown
@@ -29,7 +29,7 @@ public struct StrongTable: Sendable {
             let hasLeader = log.leader.flatMap { $0 } != nil
             self =
                 log.heard?.isEmpty != false
-                ? .noQuorum : !hasLeader ? .electing : log.level == true ? .level : .catchingUp
+                ? .noQuorum : !hasLeader ? .electing : log.level == true ? .caughtUp : .catchingUp
         }
     }
 
@@ -44,7 +44,7 @@ public struct StrongTable: Sendable {
     private let partitionCount: Int
 
     /// One node's report of the MRSC tables in its region.
-    public struct Voice {
+    public struct NodeReport {
         public var region: String
         public var catalogVersion: UInt64
         public var tables: [NodeAPI.StrongTable]
@@ -56,63 +56,63 @@ public struct StrongTable: Sendable {
 
     /// Collects the tables from the regions of `GET /v1/status`.
     public static func all(in regions: [ClusterStatus.Region]) -> [StrongTable] {
-        let voices = regions.flatMap { region in
+        let reports = regions.flatMap { region in
             region.nodes.compactMap(\.report).map { node in
-                Voice(
+                NodeReport(
                     region: region.name,
                     catalogVersion: node.catalog.version,
                     tables: node.strongTables ?? []
                 )
             }
         }
-        return self.all(by: voices)
+        return self.all(from: reports)
     }
 
-    public static func all(by voices: [Voice]) -> [StrongTable] {
-        let latest = Dictionary(voices.map { ($0.region, $0.catalogVersion) }) { max($0, $1) }
+    public static func all(from reports: [NodeReport]) -> [StrongTable] {
+        let latest = Dictionary(reports.map { ($0.region, $0.catalogVersion) }) { max($0, $1) }
         var tables: [StrongTable] = []
-        for voice in voices {
-            for told in voice.tables {
+        for report in reports {
+            for reported in report.tables {
                 // A witness region can reuse the name, so the voters are part of the identity.
-                var place = tables.firstIndex {
-                    $0.name == told.name && $0.voters == told.voters
+                var index = tables.firstIndex {
+                    $0.name == reported.name && $0.voters == reported.voters
                 }
-                if place == nil, voice.catalogVersion == latest[voice.region] {
-                    place = tables.count
-                    tables.append(StrongTable(told))
+                if index == nil, report.catalogVersion == latest[report.region] {
+                    index = tables.count
+                    tables.append(StrongTable(reported))
                 }
-                if let place { tables[place].take(told, of: voice.region) }
+                if let index { tables[index].merge(reported, from: report.region) }
             }
         }
         return tables.sorted { $0.name < $1.name }
     }
 
-    private init(_ told: NodeAPI.StrongTable) {
-        self.name = told.name
-        self.voters = told.voters
-        self.witness = told.witness
-        self.partitionCount = told.logs.count
+    private init(_ reported: NodeAPI.StrongTable) {
+        self.name = reported.name
+        self.voters = reported.voters
+        self.witness = reported.witness
+        self.partitionCount = reported.logs.count
     }
 
-    private mutating func take(_ told: NodeAPI.StrongTable, of region: String) {
-        self.gone.formUnion(told.gone)
-        self.leaving[region, default: []].formUnion(told.leaving)
-        for (place, log) in told.logs.enumerated() where log != nil {
-            self.logs[region, default: [:]][place] = log
+    private mutating func merge(_ reported: NodeAPI.StrongTable, from region: String) {
+        self.gone.formUnion(reported.gone)
+        self.leaving[region, default: []].formUnion(reported.leaving)
+        for (index, log) in reported.logs.enumerated() where log != nil {
+            self.logs[region, default: [:]][index] = log
         }
     }
 
     private func state(of region: String) -> State {
         guard !self.gone.contains(region) else { return .gone }
         // A region's own view applies; the others' views stand in if it does not respond.
-        let told = self.leaving[region] ?? Set(self.leaving.values.joined())
-        guard !told.contains(region) else { return .leaving }
+        let reported = self.leaving[region] ?? Set(self.leaving.values.joined())
+        guard !reported.contains(region) else { return .leaving }
         let states = (0..<self.partitionCount).map { State(self.logs[region]?[$0]) }
         return State.allCases.last(where: states.contains) ?? .unknown
     }
 
     /// Whether a replica is known to reject writes and strongly consistent reads.
-    public var isRefusing: Bool {
+    public var isRejecting: Bool {
         self.voters.contains {
             $0 != self.witness && [.noQuorum, .catchingUp].contains(self.state(of: $0))
         }
@@ -131,10 +131,10 @@ public struct StrongTable: Sendable {
     }
 
     /// Returns the table's state for a timeline sample of these regions.
-    public func figures(_ regions: [String]) -> Moment.Strong {
+    public func metrics(_ regions: [String]) -> TimelineSample.StrongTableState {
         let voters = self.voters.compactMap { name in
             regions.firstIndex(of: name).map {
-                Moment.Strong.Voter(
+                TimelineSample.StrongTableState.Voter(
                     region: $0,
                     isWitness: name == self.witness,
                     state: self.state(of: name).rawValue,
@@ -142,13 +142,13 @@ public struct StrongTable: Sendable {
                 )
             }
         }
-        return Moment.Strong(table: self.name, voters: voters)
+        return TimelineSample.StrongTableState(table: self.name, voters: voters)
     }
 
     public var status: ClusterStatus.StrongTable {
         let regions = self.voters.map { region in
-            let behind = self.sharedLogs(of: region)?.map { place, log -> UInt64 in
-                let commit = self.logs.values.compactMap { $0[place]?.commit }.max() ?? 0
+            let behind = self.sharedLogs(of: region)?.map { index, log -> UInt64 in
+                let commit = self.logs.values.compactMap { $0[index]?.commit }.max() ?? 0
                 return commit - min(commit, log.applied ?? 0)
             }
             return ClusterStatus.StrongRegion {
@@ -171,10 +171,10 @@ public struct StrongTable: Sendable {
         for entry in tables {
             for region in entry.regions {
                 let state = State(rawValue: region.state) ?? .unknown
-                let word = state == .level ? "caught up" : state.rawValue
-                table.row([
+                let word = state == .caughtUp ? "caught up" : state.rawValue
+                table.addRow([
                     .plain(entry.table), .plain(region.region), .plain(region.role),
-                    state == .level || state == .alone
+                    state == .caughtUp || state == .alone
                         ? .good(word) : state == .noQuorum ? .bad(word) : .warning(word),
                     .count(region.leads), .count(region.entriesBehind),
                 ])

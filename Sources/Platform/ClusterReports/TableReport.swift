@@ -9,9 +9,9 @@ public struct TableReport: Sendable {
         /// The partition's ID within the region.
         public var id: UInt64
         /// The position in the table, from 1, by which users refer to the partition.
-        public var place: Int
+        public var position: Int
         /// The leader's report; nil while no leader serves.
-        public var lead: NodeAPI.Status.Partition?
+        public var leaderReport: NodeAPI.Status.Partition?
     }
 
     public let name: String
@@ -28,43 +28,43 @@ public struct TableReport: Sendable {
         let nodes = region.nodes.compactMap(\.report)
         let latest = nodes.max { $0.catalog.version < $1.catalog.version }
         var reports = latest?.tables.map(TableReport.init) ?? []
-        let places = Dictionary(zip(reports.map(\.name), reports.indices)) { first, _ in first }
+        let indexes = Dictionary(zip(reports.map(\.name), reports.indices)) { first, _ in first }
         for table in nodes.flatMap(\.tables) {
-            if let place = places[table.name] { reports[place].take(table, unled) }
+            if let index = indexes[table.name] { reports[index].merge(table, leaderless: unled) }
         }
         return reports
     }
 
     private init(_ table: NodeAPI.Status.Table) {
         (self.name, self.status, self.denial) = (table.name, table.status, table.denial)
-        self.partitions = table.partitions.map { Partition(id: $0.id, place: $0.place) }
+        self.partitions = table.partitions.map { Partition(id: $0.id, position: $0.place) }
     }
 
-    private mutating func take(_ table: NodeAPI.Status.Table, _ unled: Set<UInt64>) {
+    private mutating func merge(_ table: NodeAPI.Status.Table, leaderless unled: Set<UInt64>) {
         self.awaited.formUnion(table.waitsFor)
         for lead in table.partitions where lead.role == "leader" && !unled.contains(lead.id) {
             // An isolated leader may not know yet that it has been replaced.
-            guard let place = self.partitions.firstIndex(where: { $0.id == lead.id }),
-                lead.term >= self.partitions[place].lead?.term ?? 0
+            guard let index = self.partitions.firstIndex(where: { $0.id == lead.id }),
+                lead.term >= self.partitions[index].leaderReport?.term ?? 0
             else { continue }
-            self.partitions[place].lead = lead
+            self.partitions[index].leaderReport = lead
         }
     }
 
-    public var led: Int { self.partitions.count { $0.lead != nil } }
-    public var items: Measured { self.sum { $0.items } }
-    public var bytes: Measured { self.sum { $0.bytes } }
-    public var tombstones: Measured { self.sum { $0.tombstones } }
+    public var ledCount: Int { self.partitions.count { $0.leaderReport != nil } }
+    public var items: BoundedMetric { self.sum { $0.items } }
+    public var bytes: BoundedMetric { self.sum { $0.bytes } }
+    public var tombstones: BoundedMetric { self.sum { $0.tombstones } }
 
-    private func sum(_ count: (NodeAPI.Status.Partition) -> Int?) -> Measured {
-        let parts = self.partitions.map { partition -> Measured in
-            partition.lead.flatMap(count).map { .exact(UInt64(clamping: $0)) } ?? .unknown
+    private func sum(_ count: (NodeAPI.Status.Partition) -> Int?) -> BoundedMetric {
+        let parts = self.partitions.map { partition -> BoundedMetric in
+            partition.leaderReport.flatMap(count).map { .exact(UInt64(clamping: $0)) } ?? .unknown
         }
         return parts.dropFirst().reduce(parts.first ?? .exact(0), +)
     }
 
     public var leaders: [String] {
-        Set(self.partitions.compactMap { $0.lead?.leader }).sorted()
+        Set(self.partitions.compactMap { $0.leaderReport?.leader }).sorted()
     }
 
     /// Whether the table's KMS key is unusable, which denies a replica without any injected fault.
@@ -73,7 +73,7 @@ public struct TableReport: Sendable {
     public static let keyless = "INACCESSIBLE_ENCRYPTION_CREDENTIALS"
 
     /// The status to display, including pending regions and missing leaders.
-    public var standing: TableCell {
+    public var statusCell: TableCell {
         if self.denial != nil, self.status == "ACTIVE" { return .bad("REPLICATION_NOT_AUTHORIZED") }
         if self.isKeyless { return .bad(self.status) }
         if !self.awaited.isEmpty {
@@ -81,15 +81,15 @@ public struct TableReport: Sendable {
                 "\(self.status), waiting for \(self.awaited.sorted().joined(separator: ", "))"
             )
         }
-        guard self.status == "ACTIVE", self.led < self.partitions.count else {
+        guard self.status == "ACTIVE", self.ledCount < self.partitions.count else {
             return .plain(self.status)
         }
-        return self.led == 0 ? .bad("no leaders") : .warning(self.status)
+        return self.ledCount == 0 ? .bad("no leaders") : .warning(self.status)
     }
 
     /// The number of partitions that have a leader: `4`, or `2 of 4`.
     public var ledText: TableCell {
         let count = self.partitions.count
-        return self.led == count ? .number("\(count)") : .warningNumber("\(self.led) of \(count)")
+        return self.ledCount == count ? .number("\(count)") : .warningNumber("\(self.ledCount) of \(count)")
     }
 }

@@ -1,9 +1,9 @@
 import CZlib
 import CZstd
 
-/// Decompresses what arrives in pieces, and gives it in pieces, however much it holds.
+/// A streaming decompressor that returns output in chunks of bounded size.
 ///
-/// Several members of gzip or frames of zstd may follow each other. Nothing at all holds nothing.
+/// It accepts concatenated gzip members or zstd frames. Empty input gives empty output.
 public final class Decompressor {
     public enum Codec: Sendable {
         case gzip
@@ -14,15 +14,15 @@ public final class Decompressor {
 
     /// zlib keeps the address of its stream.
     private let gzip = UnsafeMutablePointer<z_stream>.allocate(capacity: 1)
-    /// It refuses frames that need a window of more than 128 MB.
+    /// The zstd stream, which rejects frames that need a window of more than 128 MB.
     private let zstd: OpaquePointer?
     private var input: [UInt8] = []
     private var offset = 0
     private var isWithinMember = false
     /// The last piece was full, so the library may hold more.
     private var mayHoldMore = false
-    /// What came out before damage was met is given first.
-    private var isDamaged = false
+    /// Whether the input is corrupt; earlier output is returned before the error.
+    private var isCorrupt = false
 
     public init(_ codec: Codec) {
         self.gzip.initialize(to: z_stream())
@@ -41,9 +41,9 @@ public final class Decompressor {
         self.offset = 0
     }
 
-    /// The next piece; nil when more is needed.
+    /// Returns the next chunk; nil if more input is needed.
     public func next() throws(CompressionError) -> [UInt8]? {
-        while !self.isDamaged, self.offset < self.input.count || self.mayHoldMore {
+        while !self.isCorrupt, self.offset < self.input.count || self.mayHoldMore {
             let piece = [UInt8](unsafeUninitializedCapacity: Self.pieceBytesMax) { output, count in
                 let output = UnsafeMutableBufferPointer(rebasing: output[..<Self.pieceBytesMax])
                 count = self.input.withUnsafeBufferPointer {
@@ -53,11 +53,11 @@ public final class Decompressor {
             self.mayHoldMore = self.isWithinMember && piece.count == Self.pieceBytesMax
             if !piece.isEmpty { return piece }
         }
-        if self.isDamaged { throw .malformed }
+        if self.isCorrupt { throw .malformed }
         return nil
     }
 
-    /// No more will be appended, and all pieces were taken.
+    /// Checks that the input was not truncated, after all chunks have been read.
     public func finish() throws(CompressionError) {
         if self.isWithinMember { throw .malformed }
     }
@@ -70,7 +70,7 @@ public final class Decompressor {
             var source = ZSTD_inBuffer(src: input.baseAddress, size: input.count, pos: 0)
             var target = ZSTD_outBuffer(dst: output.baseAddress, size: output.count, pos: 0)
             let status = ZSTD_decompressStream(zstd, &target, &source)
-            self.isDamaged = ZSTD_isError(status) != 0
+            self.isCorrupt = ZSTD_isError(status) != 0
             self.isWithinMember = status != 0
             self.offset += source.pos
             return target.pos
@@ -82,7 +82,7 @@ public final class Decompressor {
         self.gzip.pointee.next_out = output.baseAddress
         self.gzip.pointee.avail_out = UInt32(output.count)
         let status = inflate(self.gzip, Z_NO_FLUSH)
-        self.isDamaged = ![Z_OK, Z_BUF_ERROR, Z_STREAM_END].contains(status)
+        self.isCorrupt = ![Z_OK, Z_BUF_ERROR, Z_STREAM_END].contains(status)
         self.isWithinMember = status != Z_STREAM_END
         self.offset += Int(available - self.gzip.pointee.avail_in)
         let count = output.count - Int(self.gzip.pointee.avail_out)

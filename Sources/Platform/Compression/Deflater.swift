@@ -3,7 +3,7 @@ public import HTTP
 
 /// Compresses whole bodies.
 public enum Deflater {
-    /// Fast: an answer is sent once, mostly over the loopback.
+    /// The fastest level, because a response is sent once and usually over loopback.
     private static let level: Int32 = 1
 
     /// The body as an encoding frames it; nil when zlib has no memory.

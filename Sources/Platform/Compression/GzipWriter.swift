@@ -1,6 +1,6 @@
 import CZlib
 
-/// Makes one member of gzip of what is given in pieces.
+/// Compresses a stream into one gzip member.
 public final class GzipWriter {
     /// zlib keeps the address of its stream.
     private let stream = UnsafeMutablePointer<z_stream>.allocate(capacity: 1)
@@ -16,7 +16,7 @@ public final class GzipWriter {
         self.stream.deallocate()
     }
 
-    /// Takes a piece, and gives what of the member is ready.
+    /// Consumes the bytes and returns the compressed output that is ready.
     public func append(_ bytes: [UInt8]) -> [UInt8] { self.compress(bytes, Z_NO_FLUSH) }
 
     /// The rest of the member.

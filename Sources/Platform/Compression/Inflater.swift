@@ -13,11 +13,11 @@ public enum CompressionError: Error, Equatable, Sendable {
 public enum Inflater {
     /// The most that a request's body may hold.
     public static let requestBytesMax = 64 << 20
-    /// Each costs memory of its own, however little it holds: a million empty ones take seconds.
+    /// The member limit; each member allocates memory, so a million empty ones take seconds.
     public static let membersMax = 4_096
 
     /// A request's body, by its `Content-Encoding`: gzip, deflate or identity.
-    public static func request(
+    public static func decodeRequestBody(
         _ bytes: ArraySlice<UInt8>,
         coding: ArraySlice<UInt8>
     ) throws(CompressionError) -> [UInt8] {
@@ -29,11 +29,10 @@ public enum Inflater {
         }
     }
 
-    /// What a gzip body holds: one member, or several behind each other.
+    /// Decompresses one or more concatenated gzip members, ignoring trailing bytes as DynamoDB
+    /// does.
     ///
-    /// Bytes behind the last member that begin no other are passed over, as the service does.
-    ///
-    /// - Throws: bytes that are no gzip, more than `limit` bytes, or too many members.
+    /// - Throws: for malformed input, more than `limit` bytes of output, or too many members.
     public static func gzip(
         _ bytes: ArraySlice<UInt8>,
         limit: Int
@@ -49,28 +48,28 @@ public enum Inflater {
             members += 1
             guard members <= self.membersMax else { throw .tooLarge }
             // 15 bits of window, and gzip's framing.
-            try self.member(&rest, 15 + 16, into: &out, limit: limit)
+            try self.inflateMember(&rest, windowBits: 15 + 16, into: &out, limit: limit)
         } while !rest.isEmpty
         return out
     }
 
-    /// What a body holds in zlib's format, which HTTP calls deflate.
+    /// Decompresses the zlib format, which HTTP calls deflate.
     ///
-    /// - Throws: bytes that are not in it, or more than `limit` bytes.
+    /// - Throws: for malformed input or more than `limit` bytes of output.
     public static func deflate(
         _ bytes: ArraySlice<UInt8>,
         limit: Int
     ) throws(CompressionError) -> [UInt8] {
         var out: [UInt8] = []
         var rest = bytes
-        try self.member(&rest, 15, into: &out, limit: limit)
+        try self.inflateMember(&rest, windowBits: 15, into: &out, limit: limit)
         return out
     }
 
-    /// Appends what is compressed next, in a format that `window` names.
-    private static func member(
+    /// Decompresses the next member; the window bits select the format.
+    private static func inflateMember(
         _ rest: inout ArraySlice<UInt8>,
-        _ window: Int32,
+        windowBits window: Int32,
         into out: inout [UInt8],
         limit: Int
     ) throws(CompressionError) {

@@ -11,7 +11,7 @@ import HTTP
 
     init(_ tcp: TCPConnection) {
         self.tcp = tcp
-        tcp.append { ResponseWriter.appendEndless(.events, to: &$0) }
+        tcp.append { ResponseWriter.appendStreamingHead(.events, to: &$0) }
     }
 
     /// Aborts the connection; an interested client reconnects.

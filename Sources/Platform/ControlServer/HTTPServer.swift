@@ -15,7 +15,7 @@ public struct ControlRequest: Sendable {
     /// Whether the request came from off loopback, with a valid token.
     public var isRemote: Bool
     /// Returns whether the client is still waiting for the response.
-    public var isWanted: @MainLoop () -> Bool
+    public var isClientWaiting: @MainLoop () -> Bool
 
     public init(
         _ method: HTTPMethod,
@@ -23,17 +23,17 @@ public struct ControlRequest: Sendable {
         query: [(name: String, value: String)] = [],
         body: [UInt8] = [],
         isRemote: Bool = false,
-        isWanted: @escaping @MainLoop () -> Bool = { true }
+        isClientWaiting: @escaping @MainLoop () -> Bool = { true }
     ) {
         (self.method, self.path, self.query, self.body) = (method, path, query, body)
-        (self.isRemote, self.isWanted) = (isRemote, isWanted)
+        (self.isRemote, self.isClientWaiting) = (isRemote, isClientWaiting)
     }
 
     public func value(_ name: String) -> String? { self.query.first { $0.name == name }?.value }
 }
 
 /// A JSON response of the control API.
-public struct ControlAnswer: Equatable, Sendable {
+public struct ControlResponse: Equatable, Sendable {
     public var status: Int
     public var body: JSONValue
     /// Additional header lines, each preceded by CR LF.
@@ -52,8 +52,8 @@ public struct ControlAnswer: Equatable, Sendable {
 }
 
 /// Any response that a handler can return.
-public enum ServerAnswer {
-    case control(ControlAnswer)
+public enum ServerResponse {
+    case control(ControlResponse)
     /// A file with additional header lines, each preceded by CR LF.
     case file([UInt8], ContentType, fields: String = "")
     /// The response of a hosted AWS service, which the gateway forwards.
@@ -66,9 +66,9 @@ public enum ServerAnswer {
 ///
 /// It responds to the requests of a connection in order, one at a time.
 @MainLoop public final class HTTPServer {
-    public typealias Handler = @MainLoop (ControlRequest) async -> ServerAnswer
+    public typealias Handler = @MainLoop (ControlRequest) async -> ServerResponse
 
-    public let pageGuard = PageGuard()
+    public let pageGuard = CrossOriginGuard()
     private let handler: Handler
     private let remote: RemoteAccess?
     private var listeners: [TCPListener] = []
@@ -91,7 +91,7 @@ public enum ServerAnswer {
         self.writer = ResponseWriter(seed: loop.now)
         let outer = remote.map { [$0.address] } ?? []
         do throws(LoopError) {
-            for address in outer == [.every] ? outer : [.loopback] + outer {
+            for address in outer == [.wildcard] ? outer : [.loopback] + outer {
                 let listener = try loop.listen(port: self.port, at: address) { self.accept($0) }
                 self.listeners.append(listener)
                 self.port = listener.port
@@ -110,7 +110,7 @@ public enum ServerAnswer {
     }
 
     private func accept(_ tcp: TCPConnection) {
-        let isRemote = self.remote != nil && !tcp.isFromHere
+        let isRemote = self.remote != nil && !tcp.isFromLoopback
         guard self.connections.count < Self.connectionsMax,
             !isRemote || self.remoteCount < Self.remoteConnectionsMax
         else { return tcp.abort() }
@@ -129,20 +129,20 @@ public enum ServerAnswer {
                         }
                         return tcp.awaitRequest()
                     }
-                    let refusal =
+                    let rejection =
                         isRemote
-                        ? self.remote?.refusal(request, parser.bytes)
-                        : self.refusal(request, parser.bytes, on: tcp)
-                    if let refusal {
-                        self.answer(.control(refusal), to: request, on: tcp)
+                        ? self.remote?.rejection(request, parser.bytes)
+                        : self.rejection(request, parser.bytes, on: tcp)
+                    if let rejection {
+                        self.respond(.control(rejection), to: request, on: tcp)
                         continue
                     }
                     isBusy = true
-                    let question = Self.request(request, parser.bytes, isRemote) { tcp.isOpen }
+                    let controlRequest = Self.makeRequest(request, bytes: parser.bytes, isRemote: isRemote) { tcp.isOpen }
                     MainLoop.start {
-                        let answer = await self.handler(question)
+                        let response = await self.handler(controlRequest)
                         isBusy = false
-                        self.answer(answer, to: request, on: tcp)
+                        self.respond(response, to: request, on: tcp)
                         advance()
                     }
                 }
@@ -157,7 +157,7 @@ public enum ServerAnswer {
         }
         tcp.onEnd = {
             guard isBusy else { return tcp.close() }
-            // An interrupted command must cancel its request, so doubt counts as a full close.
+            // An interrupted command must cancel its request, so an unknown state counts as closed.
             if tcp.keepHalfOpen() == .unknown { tcp.abort() }
         }
         tcp.onClose = { _ in
@@ -167,16 +167,16 @@ public enum ServerAnswer {
     }
 
     /// Rejects changes from other local users, because requests can run programs and delete files.
-    private func refusal(_ request: HTTPRequest, _ bytes: [UInt8], on tcp: TCPConnection)
-        -> ControlAnswer?
+    private func rejection(_ request: HTTPRequest, _ bytes: [UInt8], on tcp: TCPConnection)
+        -> ControlResponse?
     {
-        guard request.method == .get || request.method == .head || tcp.caller != .stranger else {
+        guard request.method == .get || request.method == .head || tcp.caller != .other else {
             return .error(403, "only the user who started this cluster may change it")
         }
-        return self.pageGuard.refusal(request, bytes)
+        return self.pageGuard.rejection(request, bytes)
     }
 
-    private func answer(_ answer: ServerAnswer, to request: HTTPRequest, on tcp: TCPConnection) {
+    private func respond(_ response: ServerResponse, to request: HTTPRequest, on tcp: TCPConnection) {
         var head = ResponseHead(
             status: 200,
             contentType: .json,
@@ -185,10 +185,10 @@ public enum ServerAnswer {
         head.isHead = request.method == .head
         let body: [UInt8]
         var fields = ""
-        switch answer {
-        case .control(let answer):
-            (head.status, fields) = (answer.status, answer.fields)
-            body = answer.body.serialized()
+        switch response {
+        case .control(let response):
+            (head.status, fields) = (response.status, response.fields)
+            body = response.body.serialized()
         case .file(let bytes, let type, let more):
             head.contentType = type
             fields = more
@@ -207,10 +207,10 @@ public enum ServerAnswer {
         if !request.keepsAlive { tcp.close() }
     }
 
-    private static func request(
+    private static func makeRequest(
         _ request: HTTPRequest,
-        _ bytes: [UInt8],
-        _ isRemote: Bool,
+        bytes: [UInt8],
+        isRemote: Bool,
         while isWanted: @escaping @MainLoop () -> Bool
     ) -> ControlRequest {
         let query = PercentCoding.parameters(in: bytes[request.query])
@@ -220,7 +220,7 @@ public enum ServerAnswer {
             query: query,
             body: Array(bytes[request.body]),
             isRemote: isRemote,
-            isWanted: isWanted
+            isClientWaiting: isWanted
         )
     }
 }

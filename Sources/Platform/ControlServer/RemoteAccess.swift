@@ -11,20 +11,20 @@ public struct RemoteAccess: Sendable {
     }
 
     /// Returns the error for a request from off loopback; nil if it may proceed.
-    func refusal(_ request: HTTPRequest, _ bytes: [UInt8]) -> ControlAnswer? {
+    func rejection(_ request: HTTPRequest, _ bytes: [UInt8]) -> ControlResponse? {
         guard self.accepts(bytes[request.authorization]) else {
-            var answer = ControlAnswer.error(
+            var response = ControlResponse.error(
                 401,
                 "a request from off loopback needs the header Authorization: Bearer TOKEN",
                 hint: "The token is ATOLL_API_TOKEN, or api.token in the cluster's directory."
             )
-            answer.fields = "\r\nWWW-Authenticate: Bearer"
-            return answer
+            response.fields = "\r\nWWW-Authenticate: Bearer"
+            return response
         }
         guard request.origin.isEmpty else {
             return .error(403, "requests from web pages are not allowed off loopback")
         }
-        return request.method == .get || request.isControl ? nil : PageGuard.missingControlHeader
+        return request.method == .get || request.isControl ? nil : CrossOriginGuard.missingControlHeader
     }
 
     /// Compares in a time that does not depend on where the tokens differ.

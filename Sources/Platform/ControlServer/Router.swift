@@ -5,7 +5,7 @@ import JSON
 
 /// The route table of a control API, which dispatches requests and describes itself.
 @MainLoop public struct Router {
-    private typealias Handler = @MainLoop (ControlRequest, Router) async -> ServerAnswer
+    private typealias Handler = @MainLoop (ControlRequest, Router) async -> ServerResponse
 
     private var entries: [(route: RouteDescription, handler: Handler)] = []
 
@@ -23,9 +23,9 @@ import JSON
             }
             do throws(APIError) {
                 let response = try await handler(request.mapError(invalid).get(), http)
-                return .control(ControlAnswer(200, JSONValue(encoding: response)))
+                return .control(ControlResponse(200, JSONValue(encoding: response)))
             } catch {
-                return .control(ControlAnswer(error.status, error.json))
+                return .control(ControlResponse(error.status, error.json))
             }
         }
     }
@@ -36,7 +36,7 @@ import JSON
     public mutating func addRaw<Request, Response>(
         _ route: Route<Request, Response>,
         mediaType: String = "application/json",
-        handler: @escaping @MainLoop (ControlRequest) async -> ServerAnswer
+        handler: @escaping @MainLoop (ControlRequest) async -> ServerResponse
     ) {
         self.append(RouteDescription(route, mediaType: mediaType)) { http, _ in
             await handler(http)
@@ -46,14 +46,14 @@ import JSON
     /// Adds `GET /v1` and `GET /v1/openapi.json`, which also cover routes that are added later.
     public mutating func addDescription() {
         let index = Route<NoParameters, [String: [String]]>(.get, "/v1", "Lists the routes.")
-        self.append(RouteDescription(index)) { .control(ControlAnswer(200, $1.index)) }
+        self.append(RouteDescription(index)) { .control(ControlResponse(200, $1.index)) }
         let description = Route<NoParameters, JSONValue>(
             .get,
             "/v1/openapi.json",
             "Describes this API in OpenAPI 3.1."
         )
         self.append(RouteDescription(description)) { _, router in
-            .control(ControlAnswer(200, OpenAPI.document(router.publicRoutes)))
+            .control(ControlResponse(200, OpenAPI.document(router.publicRoutes)))
         }
     }
 
@@ -67,7 +67,7 @@ import JSON
         self.entries[index].route.allowsRemote = true
     }
 
-    public func respond(to request: ControlRequest) async -> ServerAnswer {
+    public func respond(to request: ControlRequest) async -> ServerResponse {
         let candidates = self.entries.filter { $0.route.matches(request.path) }
         guard let entry = candidates.first(where: { $0.route.method == request.method }) else {
             return .control(Self.mismatch(request.path, candidates.map(\.route.method.name)))
@@ -83,17 +83,17 @@ import JSON
         self.entries.append((route, handler))
     }
 
-    private static func mismatch(_ path: String, _ methods: [String]) -> ControlAnswer {
+    private static func mismatch(_ path: String, _ methods: [String]) -> ControlResponse {
         guard !methods.isEmpty else {
             return .error(404, "no route \(path)", hint: "GET /v1 lists the routes.")
         }
-        var answer = ControlAnswer.error(
+        var response = ControlResponse.error(
             405,
             "\(path) does not support this method",
             hint: "Use \(methods.joined(separator: " or "))."
         )
-        answer.fields = "\r\nAllow: " + methods.joined(separator: ", ")
-        return answer
+        response.fields = "\r\nAllow: " + methods.joined(separator: ", ")
+        return response
     }
 
     private var publicRoutes: [RouteDescription] {

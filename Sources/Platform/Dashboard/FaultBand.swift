@@ -3,7 +3,7 @@ public import JSON
 /// A fault over time, as a band in charts and a line in lists.
 public struct FaultBand: Equatable, Sendable {
     public enum State: String, Sendable {
-        /// In force, and not yet proved.
+        /// The fault is active but not yet verified.
         case measuring
         case inForce = "in force"
         case healing, healed
@@ -13,17 +13,17 @@ public struct FaultBand: Equatable, Sendable {
     public var kind: String
     public var title: String
     public var from: UInt64
-    /// Nil while it is in force.
+    /// The end time; nil while the fault is active.
     public var to: UInt64?
     /// When it will heal by itself.
     public var until: UInt64?
     public var state: State
-    /// What it touches, by place in the film.
+    /// The affected regions and nodes, as indexes into the timeline's lists.
     public var regions: [Int] = []
     public var nodes: [Int] = []
     /// `{"what", "before", "after", "isAsExpected"}`, as probes measured it.
     public var proof: [JSONValue] = []
-    /// The same of its healing.
+    /// The probe results after healing.
     public var healProof: [JSONValue] = []
 
     public init(id: String, kind: String, title: String, from: UInt64, state: State) {
@@ -47,8 +47,8 @@ public struct FaultBand: Equatable, Sendable {
     }
 }
 
-/// Something that happened at one time.
-public struct FilmEvent: Sendable {
+/// An event at one point of a timeline.
+public struct TimelineEvent: Sendable {
     public enum Kind: String, Sendable {
         case fault, heal, node, gateway, conflict, table, trigger, cache, program, check, note
         /// The cluster was stopped: nothing comes after it.
@@ -58,11 +58,11 @@ public struct FilmEvent: Sendable {
     public var at: UInt64
     public var kind: Kind
     public var text: String
-    /// Of a fault or its end: which.
+    /// The fault's id, for a fault or heal event.
     public var fault: String?
-    /// Of a conflict: who won, who lost, by how much.
+    /// The winner, loser and margin, for a conflict event.
     public var conflict = JSONValue.null
-    /// It stands for so many of its kind: storms are not told one by one.
+    /// The number of events that this one represents, because bursts are aggregated.
     public var count: UInt64 = 1
 
     public init(at: UInt64, _ kind: Kind, _ text: String, fault: String? = nil) {
@@ -84,14 +84,14 @@ public struct FilmEvent: Sendable {
     }
 }
 
-extension [FilmEvent] {
-    /// Puts an event where its time is: some are told late.
+extension [TimelineEvent] {
+    /// Inserts an event in time order, since some are reported late.
     ///
-    /// Of too many a conflict goes first: they come by the thousand, and would push out what caused
-    /// them.
-    mutating func add(_ event: FilmEvent, most: Int) {
+    /// Over the limit, conflicts are dropped first: thousands of them would otherwise evict their
+    /// cause.
+    mutating func add(_ event: TimelineEvent, limit: Int) {
         self.insert(event, at: self.lastIndex { $0.at <= event.at }.map { $0 + 1 } ?? 0)
-        guard self.count > most else { return }
+        guard self.count > limit else { return }
         let dropped = self.remove(at: self.firstIndex { $0.kind == .conflict } ?? 0)
         // The next conflict inherits the count, so that the events still add up to the total.
         if let next = self.firstIndex(where: { $0.kind == .conflict }) {

@@ -1,17 +1,16 @@
 import Glibc
 
-/// A file that only grows, written in large pieces: a history, an apply log.
+/// A buffered, append-only file, such as a history or an apply log.
 ///
-/// Memory is bounded: what was appended is handed to the kernel whenever ``bytesMax`` wait, and
-/// by ``flush()``, which the owner calls from a timer. Once the kernel has it, the death of this
-/// process loses none of it. After the first error the file takes nothing more, so that what is in
-/// it is a prefix of what happened; ``failure`` tells why.
+/// The buffer is written when it reaches ``bytesMax`` and on ``flush()``, which the owner calls
+/// from a timer. Written data survives a crash of this process. After the first error all appends
+/// are ignored, so the file holds a prefix of the output; ``failure`` has the error.
 public final class AppendFile {
     /// Output that may wait for ``flush()``.
     public static let bytesMax = 256 << 10
 
     public let path: String
-    /// Why the file takes nothing more.
+    /// The error that stopped further appends.
     public private(set) var failure: LoopError?
     /// Called once, with ``failure``.
     public var onFailure: ((LoopError) -> Void)?
@@ -21,15 +20,16 @@ public final class AppendFile {
     /// Whether it held nothing when it was opened.
     public let isEmpty: Bool
 
-    /// Opens or makes the file; with `emptied` what it held is gone, else what stands behind its
-    /// last line's end: half a line, whose writer was killed.
+    /// Opens or creates the file, truncating it if `emptied` is set.
+    ///
+    /// Otherwise it removes a partial last line that a killed writer left.
     public init(_ path: String, emptied: Bool) throws(LoopError) {
         self.path = path
         let flags = O_RDWR | O_CREAT | O_APPEND | O_CLOEXEC | (emptied ? O_TRUNC : 0)
         let file = open(path, flags, 0o644)
         if file < 0 { throw LoopError(-errno, while: "open \(path)") }
         let end = Int(lseek(file, 0, SEEK_END))
-        let size = Self.wholeLines(of: file, end)
+        let size = Self.lengthOfCompleteLines(of: file, size: end)
         if size < end, ftruncate(file, off_t(size)) != 0 {
             let code = -errno
             Glibc.close(file)
@@ -41,7 +41,7 @@ public final class AppendFile {
     }
 
     /// The bytes up to the last line's end.
-    private static func wholeLines(of file: Int32, _ size: Int) -> Int {
+    private static func lengthOfCompleteLines(of file: Int32, size: Int) -> Int {
         var end = size
         var chunk = [UInt8](repeating: 0, count: 4_096)
         while end > 0 {
@@ -58,7 +58,7 @@ public final class AppendFile {
 
     deinit { self.close() }
 
-    /// What the kernel has been given so far.
+    /// The file's size, excluding buffered output.
     public var size: Int { self.file >= 0 ? max(0, Int(lseek(self.file, 0, SEEK_END))) : 0 }
 
     /// Reads back a part of the file; less of it where the file ends.
@@ -89,7 +89,7 @@ public final class AppendFile {
         if self.buffer.count >= Self.bytesMax { self.flush() }
     }
 
-    /// Hands what waits to the kernel.
+    /// Writes the buffer to the kernel.
     public func flush() {
         guard self.file >= 0, !self.buffer.isEmpty else { return }
         var failed: Int32 = 0
@@ -109,7 +109,7 @@ public final class AppendFile {
         if failed != 0 { self.fail(LoopError(-failed, while: "write \(self.path)")) }
     }
 
-    /// Flushes and closes; nothing more is taken.
+    /// Flushes and closes the file; later appends are ignored.
     public func close() {
         self.flush()
         guard self.file >= 0 else { return }

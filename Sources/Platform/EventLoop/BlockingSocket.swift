@@ -1,14 +1,13 @@
 import Glibc
 
-/// A TCP client that blocks, for commands that ask a running cluster one thing and print the
-/// answer.
+/// A blocking TCP client, for commands that send one request to a running cluster.
 public final class BlockingSocket {
     private let descriptor: Int32
     private let port: UInt16
 
-    /// Connects to 127.0.0.1; every timeout is in milliseconds.
+    /// Connects to 127.0.0.1.
     ///
-    /// With `ofAnyUser` ``Dialling/keepToOwnUser()`` does not count.
+    /// `ofAnyUser` overrides ``DialPolicy/restrictToOwnUser()``.
     public init(port: UInt16, timeoutMilliseconds: Int, ofAnyUser: Bool = false) throws(LoopError) {
         self.port = port
         let descriptor = socket(AF_INET, Int32(SOCK_STREAM.rawValue) | O_CLOEXEC | O_NONBLOCK, 0)
@@ -32,7 +31,7 @@ public final class BlockingSocket {
         var length = socklen_t(MemoryLayout<Int32>.size)
         getsockopt(descriptor, SOL_SOCKET, SO_ERROR, &failure, &length)
         if failure != 0 { throw LoopError(-failure, while: action) }
-        guard ofAnyUser || !Dialling.isKeptToOwnUser || self.ownerOfPeer == .own else {
+        guard ofAnyUser || !DialPolicy.isRestrictedToOwnUser || self.ownerOfPeer == .own else {
             throw LoopError(-EACCES, while: action)
         }
     }
@@ -73,10 +72,10 @@ public final class BlockingSocket {
         }
     }
 
-    /// Ends our side; the peer's answers can still be received.
+    /// Half-closes the connection; responses can still be received.
     public func endSending() { shutdown(self.descriptor, Int32(SHUT_WR)) }
 
-    /// What has arrived, at least one byte; empty at the end of the stream.
+    /// Waits for at least one byte; returns an empty array at the end of the stream.
     public func receive(timeoutMilliseconds: Int) throws(LoopError) -> [UInt8] {
         while true {
             var failure: Int32 = 0

@@ -1,18 +1,20 @@
 import CUV
 import Glibc
 
-/// A child process; this one holds its standard input open unless it gets another, so that the
-/// child can tell our end from its own.
+/// A child process.
+///
+/// By default the parent holds the child's standard input open, so the child can detect the
+/// parent's exit.
 public final class ChildProcess: LoopHandle {
-    /// How one has ended, for people.
-    public static func end(status: Int64, signal: Int32) -> String {
+    /// Describes how a process exited.
+    public static func exitDescription(status: Int64, signal: Int32) -> String {
         signal != 0 ? "killed by signal \(signal)" : "exit status \(status)"
     }
 
-    /// What to start and how.
+    /// The program to start and its options.
     public struct Command: Sendable {
         public var program: String
-        /// Without the program's own name.
+        /// The arguments, excluding the program's name.
         public var arguments: [String]
         /// `NAME=value` lines; `nil` inherits ours.
         public var environment: [String]?
@@ -21,9 +23,9 @@ public final class ChildProcess: LoopHandle {
         public var input: Int32?
         /// The descriptor that becomes the child's standard output and error; `nil` inherits ours.
         public var output: Int32?
-        /// For the standard error alone.
+        /// A separate descriptor for standard error.
         public var errors: Int32?
-        /// A descriptor that the child has too, as number 3.
+        /// A descriptor that the child inherits as number 3.
         public var shared: Int32?
         /// A session of its own keeps a terminal's Ctrl-C from reaching the child before its
         /// supervisor.
@@ -47,10 +49,10 @@ public final class ChildProcess: LoopHandle {
 
         /// Has the kernel send a signal when this process ends, however it does.
         public mutating func endWithParent(signal: String) {
-            let keeper = "/usr/bin/setpriv"
-            guard access(keeper, X_OK) == 0 else { return }
+            let wrapper = "/usr/bin/setpriv"
+            guard access(wrapper, X_OK) == 0 else { return }
             self.arguments = ["--pdeathsig", signal, "--", self.program] + self.arguments
-            self.program = keeper
+            self.program = wrapper
         }
     }
 
@@ -63,7 +65,7 @@ public final class ChildProcess: LoopHandle {
         super.init(state, UV_PROCESS)
     }
 
-    /// Ends the child's standard input, its signal to stop in good order.
+    /// Closes the child's standard input, which requests a graceful shutdown.
     public func closeInput() { self.input.take()?.close() }
 
     /// Sends a signal; a child that has exited already is an error.
@@ -74,16 +76,16 @@ public final class ChildProcess: LoopHandle {
         try check(uv_process_kill(process, signal), "signal process \(self.pid)")
     }
 
-    /// Kills the child and all that it has started, as far as they are its descendants still.
+    /// Kills the child and all of its current descendants.
     public func killWithDescendants() {
         // A stopped process starts no others while its children are listed.
         guard (try? self.kill(SIGSTOP)) != nil else { return }
         var found = Self.children(of: self.pid)
-        var place = 0
-        while place < found.count {
-            _ = Glibc.kill(found[place], SIGSTOP)
-            found += Self.children(of: found[place])
-            place += 1
+        var index = 0
+        while index < found.count {
+            _ = Glibc.kill(found[index], SIGSTOP)
+            found += Self.children(of: found[index])
+            index += 1
         }
         for pid in found { _ = Glibc.kill(pid, SIGKILL) }
         try? self.kill(SIGKILL)

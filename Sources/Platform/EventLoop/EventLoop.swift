@@ -26,15 +26,16 @@ public final class EventLoop {
     /// The monotonic clock in nanoseconds, read afresh.
     public var now: UInt64 { uv_hrtime() &+ self.state.origin }
 
-    /// What ``now`` would have shown when the machine was switched on.
+    /// The value of ``now`` at machine boot.
     ///
-    /// Processes on several hosts agree on one clock by it. Set it before anything reads that.
+    /// Processes on different hosts use it to share one clock. Set it before the first read of
+    /// ``now``.
     public var origin: UInt64 {
         get { self.state.origin }
         set { self.state.origin = newValue }
     }
 
-    /// The number of the turn under way.
+    /// The number of the current turn.
     public var turn: UInt64 { self.state.turn }
 
     /// Called when a turn's callbacks have run, right before buffered output is flushed.
@@ -46,7 +47,8 @@ public final class EventLoop {
         set { self.state.onTurnEnd = newValue }
     }
 
-    /// Connections of other users of this machine are closed before anybody hears of them.
+    /// Whether connections from other local users are closed without reaching a listener's
+    /// callback.
     public var acceptsOwnUserOnly: Bool {
         get { self.state.acceptsOwnUserOnly }
         set { self.state.acceptsOwnUserOnly = newValue }
@@ -59,7 +61,7 @@ public final class EventLoop {
     public func stop() { uv_stop(self.state.loop) }
 }
 
-/// What the loop's handles share; outlives the ``EventLoop`` while somebody still holds a handle.
+/// The state that a loop's handles share; it outlives the ``EventLoop`` while a handle is held.
 final class LoopState {
     /// Bytes that one read callback can receive; one buffer serves all connections of the loop.
     static let readBufferBytes = 64 * 1024
@@ -74,7 +76,7 @@ final class LoopState {
     var isInTimers = false
     var acceptsOwnUserOnly = false
     @exclusivity(unchecked) var origin: UInt64 = 0
-    var hostBook: HostBook?
+    var hostDirectory: HostDirectory?
     private(set) var isShutDown = false
     @exclusivity(unchecked) private var unflushed: [TCPConnection] = []
 
@@ -134,8 +136,7 @@ final class LoopState {
     }
 }
 
-/// The two places of an iteration where a turn ends: after I/O (check) and before blocking
-/// (prepare).
+/// Ends a turn after I/O (libuv's check phase) or before blocking (its prepare phase).
 private final class TurnHook: LoopHandle {
     static func start(_ state: LoopState, _ type: uv_handle_type) throws(LoopError) {
         let hook = TurnHook(state, type)

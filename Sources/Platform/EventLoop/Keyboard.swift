@@ -1,11 +1,11 @@
 import CUV
 import Glibc
 
-/// The keys of a terminal, one by one and without an echo.
+/// Reads single key presses from a terminal without echo.
 public final class Keyboard {
     private var former = termios()
 
-    /// Nil when nobody can press any: no terminal, or one that others use now.
+    /// Returns nil if there is no terminal or this process is in the background.
     public init?() {
         guard isatty(STDIN_FILENO) == 1, tcgetpgrp(STDIN_FILENO) == getpgrp(),
             tcgetattr(STDIN_FILENO, &self.former) == 0
@@ -22,10 +22,10 @@ public final class Keyboard {
         tcsetattr(STDIN_FILENO, TCSANOW, &quiet)
     }
 
-    /// Keys that were pressed until now count as not pressed.
-    public func forget() { tcflush(STDIN_FILENO, TCIFLUSH) }
+    /// Discards pending key presses.
+    public func discardInput() { tcflush(STDIN_FILENO, TCIFLUSH) }
 
-    /// Whether a key was pressed since the last look.
+    /// Whether a key was pressed since the last check.
     public var wasPressed: Bool {
         var entry = pollfd(fd: STDIN_FILENO, events: Int16(POLLIN), revents: 0)
         guard poll(&entry, 1, 0) > 0 else { return false }
@@ -34,6 +34,6 @@ public final class Keyboard {
         return read(STDIN_FILENO, &bytes, bytes.count) > 0
     }
 
-    /// The terminal is as it was before.
+    /// Restores the terminal's original settings.
     public func restore() { tcsetattr(STDIN_FILENO, TCSAFLUSH, &self.former) }
 }

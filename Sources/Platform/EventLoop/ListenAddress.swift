@@ -1,17 +1,17 @@
 import Glibc
 
-/// An IPv4 address of this machine, at which it can be asked.
+/// A local IPv4 address to listen on.
 public struct ListenAddress: Equatable, Sendable {
     /// In the machine's byte order.
     let bits: UInt32
     /// Whether this is `::1`, the only IPv6 address; ``bits`` is then 127.0.0.1.
     fileprivate var isIPv6 = false
 
-    /// 127.0.0.1: nobody but this machine.
+    /// 127.0.0.1, which only this machine can reach.
     public static let loopback = ListenAddress(bits: 0x7F00_0001)
 
-    /// 0.0.0.0: whoever reaches this machine.
-    public static let every = ListenAddress(bits: 0)
+    /// 0.0.0.0, which listens on all interfaces.
+    public static let wildcard = ListenAddress(bits: 0)
 
     static let ipv6Loopback = ListenAddress(bits: loopback.bits, isIPv6: true)
 
@@ -31,11 +31,10 @@ public struct ListenAddress: Equatable, Sendable {
             .joined(separator: ".")
     }
 
-    /// Only this machine can ask there.
     public var isLoopback: Bool { self.bits >> 24 == 127 }
 
     /// 0.0.0.0 stands for every address of this machine, 127.0.0.1 among them.
-    public var isEvery: Bool { self.bits == 0 }
+    public var isWildcard: Bool { self.bits == 0 }
 }
 
 /// Calls `body` with the address of a port.

@@ -17,9 +17,9 @@ public struct LoopError: Error, Equatable, Sendable, CustomStringConvertible {
 
     public var isRefused: Bool { self.code == UV_ECONNREFUSED.rawValue }
     public var isTimeout: Bool { self.code == UV_ETIMEDOUT.rawValue }
-    /// Of a connection to another host: one of its ends did not accept the other's key.
-    public var isOfOtherKey: Bool { self.code == UV_EACCES.rawValue }
-    /// This process has no descriptor or port left: it says nothing of the peer.
+    /// Whether one end of a connection between hosts rejected the other's key.
+    public var isKeyMismatch: Bool { self.code == UV_EACCES.rawValue }
+    /// Whether this process ran out of descriptors or ports, which implies nothing about the peer.
     public var isOutOfSockets: Bool {
         [UV_EMFILE, UV_ENFILE, UV_EADDRNOTAVAIL].contains { $0.rawValue == self.code }
     }

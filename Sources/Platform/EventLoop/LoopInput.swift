@@ -1,11 +1,10 @@
 import CUV
 import Glibc
 
-/// Tells when there is something to read from a descriptor that others use as well, such as a
-/// terminal's.
+/// Reports when a shared descriptor, such as a terminal's, becomes readable.
 ///
-/// libuv makes what it watches non-blocking, for the shell too that shares it; so it watches an
-/// `epoll` instance, and that watches the descriptor.
+/// libuv would make the descriptor non-blocking for the shell too, so it polls an `epoll` instance
+/// that wraps the descriptor.
 public final class LoopInput: LoopHandle {
     private let watcher: Int32
     private var body: (() -> Void)?
@@ -23,7 +22,7 @@ public final class LoopInput: LoopHandle {
         Glibc.close(self.watcher)
     }
 
-    fileprivate func isReady() { self.body?() }
+    fileprivate func handleReadable() { self.body?() }
 }
 
 extension EventLoop {
@@ -44,7 +43,7 @@ extension EventLoop {
         try check(status, "watch an input")
         input.register()
         uv_poll_start(handle, Int32(UV_READABLE.rawValue)) { handle, _, _ in
-            owner(handle?.pointee.data, LoopInput.self)?.isReady()
+            owner(handle?.pointee.data, LoopInput.self)?.handleReadable()
         }
         return input
     }

@@ -1,7 +1,6 @@
 import CUV
 
-/// A timer of millisecond precision that never fires early; drop it or keep it, it fires until
-/// cancelled.
+/// A millisecond timer that never fires early, and runs until cancelled even if it is not retained.
 public final class LoopTimer: LoopHandle {
     private var body: (() -> Void)?
     private let repeats: Bool
@@ -33,7 +32,7 @@ public final class LoopTimer: LoopHandle {
         return timer
     }
 
-    /// Stops the timer for good; idempotent, also from inside its own callback.
+    /// Stops the timer permanently; idempotent and safe inside its own callback.
     public func cancel() {
         self.body = nil
         self.beginClose()

@@ -19,8 +19,8 @@ public func portHolder(_ port: UInt16) -> (pid: Int32, command: String)? {
     return nil
 }
 
-/// Whether any process listens on a TCP port of this machine, whoever it belongs to.
-public func isHeld(port: UInt16) -> Bool { !listeningInodes(port).isEmpty }
+/// Whether any user's process listens on a local TCP port.
+public func hasListener(port: UInt16) -> Bool { !listeningInodes(port).isEmpty }
 
 /// A process's command line with its arguments, or its short name when it has none.
 private func processCommand(_ pid: Int32) -> String? {
@@ -33,13 +33,13 @@ private func processCommand(_ pid: Int32) -> String? {
     return String(decoding: bytes.map { $0 == 0 ? 0x20 : $0 }, as: UTF8.self)
 }
 
-/// Enough to recognise a process by.
+/// The length to which error messages truncate a command line.
 private let commandLengthMax = 60
 
 func portInUseMessage(_ port: UInt16) -> String {
     guard let holder = portHolder(port) else {
         return "port \(port) is in use ("
-            + (isHeld(port: port)
+            + (hasListener(port: port)
                 ? "by a process of another user)"
                 : "with no listener: by a connection, or by a process that has just exited)")
     }
@@ -83,7 +83,7 @@ public func directoryEntries(_ path: String) -> [String] {
     return names
 }
 
-/// What a symbolic link points to.
+/// Returns the target of a symbolic link.
 public func linkTarget(_ path: String) -> String? {
     var buffer = [CChar](repeating: 0, count: 4096)
     let count = readlink(path, &buffer, buffer.count)

@@ -1,19 +1,19 @@
 import CUV
 import Glibc
 
-/// What a process has used: CPU since its start, and memory now.
+/// A process's cumulative CPU time and current memory use.
 public struct ProcessUsage: Equatable, Sendable {
     /// User and system time in nanoseconds.
     public var cpuNanoseconds: UInt64
     public var residentBytes: UInt64
 
-    /// What the C library has handed out and not got back; it knows nothing of other allocators.
+    /// The bytes currently allocated through the C library, excluding other allocators.
     public static var heapBytes: Int {
         let heap = mallinfo2()
         return heap.uordblks + heap.hblkhd
     }
 
-    /// This process.
+    /// Returns this process's usage.
     public static func current() -> ProcessUsage {
         var usage = rusage()
         // RUSAGE_SELF is an enum of its own in C.
@@ -25,7 +25,7 @@ public struct ProcessUsage: Equatable, Sendable {
     }
 }
 
-/// Nanoseconds that one of the system's clocks shows.
+/// Reads a system clock, in nanoseconds.
 public func readClock(_ clock: Int32) -> UInt64 {
     var time = timespec()
     clock_gettime(clock, &time)

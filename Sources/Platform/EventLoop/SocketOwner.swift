@@ -1,22 +1,22 @@
 import CUV
 import Glibc
 
-/// Whose process has the other end of a connection on this machine, by the kernel's word.
+/// The user who owns the other end of a local connection, according to the kernel.
 ///
-/// It is what `SO_PEERCRED` tells of a Unix socket, and what `ss --extended` prints.
+/// This is the TCP equivalent of `SO_PEERCRED`, as printed by `ss --extended`.
 public enum SocketOwner: Sendable {
     /// The user of this process.
     case own
     case root
-    /// Another user or another machine; or nobody, since the socket was closed.
-    case stranger
-    /// The kernel does not tell.
+    /// Another user, another machine, or a closed socket.
+    case other
+    /// The kernel does not report socket owners.
     case unknown
 
-    /// Whether the kernel tells at all: one without `tcp_diag` finds no socket.
-    public static var isTold: Bool {
+    /// Whether the kernel reports socket owners, which requires `tcp_diag`.
+    public static var isSupported: Bool {
         let probe = socket(AF_INET, Int32(SOCK_STREAM.rawValue | SOCK_CLOEXEC.rawValue), 0)
-        // Without a descriptor nothing is known, and a stranger must not gain by that.
+        // Fail closed: running out of descriptors must not disable the check.
         guard probe >= 0 else { return true }
         defer { close(probe) }
         var (address, size) = (sockaddr_in(), socklen_t(MemoryLayout<sockaddr_in>.size))
@@ -25,30 +25,30 @@ public enum SocketOwner: Sendable {
         _ = withUnsafeMutablePointer(to: &address) {
             $0.withMemoryRebound(to: sockaddr.self, capacity: 1) { getsockname(probe, $0, &size) }
         }
-        return SocketQuery(local: address, remote: .init()).ask()?.idiag_inode ?? 0 != 0
+        return SocketQuery(local: address, remote: .init()).lookUp()?.idiag_inode ?? 0 != 0
     }
 
     init(local: sockaddr_in, remote: sockaddr_in, wasDialled: Bool) {
-        var found = SocketQuery(local: remote, remote: local).ask()
-        // Until a connection is accepted it is nobody's, and waits for whoever listens.
+        var found = SocketQuery(local: remote, remote: local).lookUp()
+        // A connection has no owner until it is accepted, so check the listener.
         if wasDialled, found?.idiag_inode == 0 {
-            found = SocketQuery(local: remote, remote: .init()).ask()
+            found = SocketQuery(local: remote, remote: .init()).lookUp()
         }
-        guard let found, found.idiag_inode != 0 || Self.isTold else {
+        guard let found, found.idiag_inode != 0 || Self.isSupported else {
             self = .unknown
             return
         }
-        // A closed socket is said to be root's; for one that is gone a listener may be found.
+        // A closed socket is reported as root's, and a missing one may match a listener.
         let isListener = Int(found.idiag_state) == TCP_LISTEN
         if found.idiag_inode == 0 || isListener && !wasDialled {
-            self = .stranger
+            self = .other
         } else {
-            self = found.idiag_uid == geteuid() ? .own : found.idiag_uid == 0 ? .root : .stranger
+            self = found.idiag_uid == geteuid() ? .own : found.idiag_uid == 0 ? .root : .other
         }
     }
 }
 
-/// A question to `sock_diag(7)` about one socket, laid out as the kernel reads it.
+/// A `sock_diag(7)` query for one socket, in the kernel's memory layout.
 private struct SocketQuery {
     private var header = nlmsghdr()
     private var request = inet_diag_req_v2()
@@ -71,9 +71,10 @@ private struct SocketQuery {
         self.request.id.idiag_dst = self.request.id.idiag_src
     }
 
-    /// All zeros when there is no such socket, or no descriptor to ask with; nil when the kernel
-    /// has no such service.
-    func ask() -> inet_diag_msg? { self.reply()?.socket }
+    /// Returns the socket's record; nil if the kernel lacks `sock_diag`.
+    ///
+    /// The record is all zeros if there is no such socket, or no free descriptor for the query.
+    func lookUp() -> inet_diag_msg? { self.reply()?.socket }
 
     /// The kernel's reply, up to the end of its first attribute.
     struct Reply {
@@ -101,15 +102,15 @@ private struct SocketQuery {
             return [EMFILE, ENFILE, ENOMEM, ENOBUFS].contains(errno) ? Reply() : nil
         }
         defer { close(kernel) }
-        var answer = Reply()
-        // The answer is there when `send` returns.
+        var response = Reply()
+        // The response is ready when `send` returns.
         guard withUnsafeBytes(of: self, { send(kernel, $0.baseAddress, $0.count, 0) }) > 0,
             withUnsafeMutableBytes(
-                of: &answer,
+                of: &response,
                 { recv(kernel, $0.baseAddress, $0.count, Int32(MSG_DONTWAIT)) }
             ) > 0
         else { return nil }
-        return answer.header.nlmsg_type == SOCK_DIAG_BY_FAMILY ? answer : Reply()
+        return response.header.nlmsg_type == SOCK_DIAG_BY_FAMILY ? response : Reply()
     }
 }
 
@@ -124,7 +125,7 @@ public enum PeerState: Sendable {
 }
 
 extension TCPConnection {
-    private static let kernelReportsSockets = SocketOwner.isTold
+    private static let kernelReportsSockets = SocketOwner.isSupported
 
     var peerState: PeerState {
         // Atoll's own connections between hosts never half-close.
@@ -137,7 +138,7 @@ extension TCPConnection {
         return reply.isReadable ? .halfClosed : .closed
     }
 
-    /// Who has connected; asks the kernel each time, unless the caller has proved the hosts' key.
+    /// The peer's owner, queried from the kernel unless the peer authenticated with the hosts' key.
     public var caller: SocketOwner {
         self.cipher == nil ? self.ownerOfPeer(wasDialled: false) : .own
     }
@@ -145,7 +146,7 @@ extension TCPConnection {
     func ownerOfPeer(wasDialled: Bool) -> SocketOwner {
         guard let local = self.address(by: uv_tcp_getsockname),
             let remote = self.address(by: uv_tcp_getpeername), ListenAddress(remote).isLoopback
-        else { return .stranger }
+        else { return .other }
         return SocketOwner(local: local, remote: remote, wasDialled: wasDialled)
     }
 }

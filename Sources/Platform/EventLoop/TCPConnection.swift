@@ -7,28 +7,28 @@ import Glibc
 /// kernel does not take waits for it, and ``pendingBytes`` shows how much that is. The object stays
 /// alive until its `onClose`, whoever drops it.
 public final class TCPConnection: LoopHandle {
-    /// Output that may wait before the connection is aborted: its peer has stopped reading.
+    /// The amount of pending output at which the connection is aborted because its peer is not
+    /// reading.
     ///
-    /// The longest answer has to fit. Ten megabytes of items may be ninety as JSON: an empty text
-    /// in a list counts one byte, and takes nine.
+    /// The largest response must fit. Ten megabytes of items can be ninety as JSON, since an empty
+    /// string in a list counts one byte and takes nine.
     public static let outboundBytesMaxDefault = 160 << 20
-    /// How many times their bound may wait for slow readers before nobody is given time any more.
+    /// The multiple of the shared output limit at which slow readers are aborted without waiting.
     private static let excessMax = 8
     private static let lingerNanoseconds: UInt64 = 1_000_000_000
     /// The interval between checks of a half-closed peer, which doubles within this range.
     private static let peerCheckNanoseconds: ClosedRange<UInt64> = 5_000_000...1_000_000_000
-    /// For a connection that is always busy; see ``retainedBytesMax``.
+    /// The ``retainedBytesMax`` for a connection that is always busy.
     public static let busyRetainedBytes = 256 << 10
 
     /// The bytes are valid only inside the call.
     @exclusivity(unchecked) public var onRead: ((UnsafeRawBufferPointer) -> Void)?
-    /// Exactly once, from the loop, never from inside another method: `nil` when the peer ended the
-    /// stream or ``close()`` was called.
+    /// Called exactly once from the loop, with nil if the peer ended the stream or ``close()`` was
+    /// called.
     public var onClose: ((LoopError?) -> Void)?
-    /// When the peer has ended its side and may still read ours; without it, the connection then
-    /// closes.
+    /// Called when the peer half-closes; if it is not set, the connection closes.
     public var onEnd: (() -> Void)?
-    /// When output that had to wait has all left.
+    /// Called when all queued output has been sent.
     public var onDrain: (() -> Void)?
     @exclusivity(unchecked) public var outboundBytesMax = TCPConnection.outboundBytesMaxDefault
     /// An output buffer larger than this is given back once empty: thousands of clients may be
@@ -46,7 +46,7 @@ public final class TCPConnection: LoopHandle {
     private var peerCheck: LoopTimer?
     @exclusivity(unchecked) private var inflight: WriteRequest?
     private var closeReason: LoopError?
-    /// Nil within a machine.
+    /// The cipher of a connection between hosts; nil for a local one.
     @exclusivity(unchecked) var cipher: (any StreamCipher)?
     var onEstablished: (() -> Void)?
 
@@ -138,7 +138,7 @@ public final class TCPConnection: LoopHandle {
         self.inflight = request
     }
 
-    fileprivate func written(_ status: Int32) {
+    fileprivate func writeCompleted(_ status: Int32) {
         self.state.hasRun = true
         self.inflight = nil
         guard self.isOpen else { return }
@@ -190,7 +190,7 @@ public final class TCPConnection: LoopHandle {
         }
     }
 
-    /// libuv calls a reset an end when it comes together with the last bytes.
+    /// Whether the peer reset the connection, which libuv reports as EOF if it arrives with data.
     private var wasReset: Bool {
         var (error, size) = (Int32(0), socklen_t(MemoryLayout<Int32>.size))
         guard let descriptor = self.descriptor else { return false }
@@ -246,12 +246,12 @@ public final class TCPConnection: LoopHandle {
         self.closeWhenDrained()
     }
 
-    /// Closes as ``close()`` does, but lets a peer that is still sending read our last words.
+    /// Closes like ``close()``, but lets a peer that is still sending read the final output.
     ///
-    /// Closing with unread input makes the kernel reset the connection, and a client in the middle
-    /// of a long request then never sees why it was refused. So our side ends first, and input is
-    /// thrown away until the peer ends its own, for a second at most.
-    public func closeGently() {
+    /// Closing with unread input resets the connection, so a client in the middle of a long request
+    /// would never see its rejection. This half-closes and discards input until the peer closes,
+    /// for at most a second.
+    public func closeGracefully() {
         guard self.isOpen, !self.isClosing else { return }
         self.resumeReading()
         self.isClosing = true
@@ -263,20 +263,21 @@ public final class TCPConnection: LoopHandle {
     /// Closes at once and drops what is buffered.
     public func abort() { self.beginClose() }
 
-    /// Bounds the output that waits in many connections together: aborts those whose peers have
-    /// read nothing of it for longest, but none before `patience` is over, unless `excessMax` times
-    /// `bytesMax` waits.
-    public static func shed(_ connections: [TCPConnection], beyond bytesMax: Int, patience: UInt64)
+    /// Bounds the total pending output by aborting the connections that have stalled longest.
+    ///
+    /// A connection is spared until `timeout` has passed, unless the total exceeds `excessMax`
+    /// times `bytesMax`.
+    public static func abortSlowReaders(_ connections: [TCPConnection], beyond bytesMax: Int, timeout: UInt64)
     {
         let now = uv_hrtime()
         let stuck = connections.compactMap { connection -> (TCPConnection, since: UInt64)? in
             guard connection.isOpen, let write = connection.inflight, let stream = connection.stream
             else { return nil }
-            return (connection, write.lastMoved(left: uv_stream_get_write_queue_size(stream), now))
+            return (connection, write.lastProgress(remaining: uv_stream_get_write_queue_size(stream), now: now))
         }
         var bytes = stuck.reduce(0) { $0 + $1.0.pendingBytes }
         for (connection, since) in stuck.sorted(by: { $0.since < $1.since }) {
-            guard bytes > (now - since >= patience ? bytesMax : Self.excessMax * bytesMax) else {
+            guard bytes > (now - since >= timeout ? bytesMax : Self.excessMax * bytesMax) else {
                 return
             }
             bytes -= connection.pendingBytes
@@ -329,13 +330,13 @@ private final class WriteRequest {
     private let request: UnsafeMutablePointer<uv_write_t>
     private let bytes: UnsafeMutableRawBufferPointer
 
-    /// When it was first seen with so many bytes that the kernel has not taken.
+    /// The number of unsent bytes, and when that number was first observed.
     private var seen: (left: Int, at: UInt64)
 
     var count: Int { self.bytes.count }
 
-    /// Since when the peer has read nothing, as far as looks at it have shown.
-    func lastMoved(left: Int, _ now: UInt64) -> UInt64 {
+    /// Returns when the peer was last observed to read.
+    func lastProgress(remaining left: Int, now: UInt64) -> UInt64 {
         if left < self.seen.left { self.seen = (left, now) }
         return self.seen.at
     }
@@ -363,7 +364,7 @@ private final class WriteRequest {
         let status = uv_write(self.request, stream, &buffer, 1) { request, status in
             guard let data = request?.pointee.data else { return }
             let write = Unmanaged<WriteRequest>.fromOpaque(data).takeRetainedValue()
-            write.connection.written(status)
+            write.connection.writeCompleted(status)
         }
         if status < 0 { retained.release() }
         return status

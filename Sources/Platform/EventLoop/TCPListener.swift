@@ -7,8 +7,8 @@ public final class TCPListener: LoopHandle {
 
     private(set) public var port: UInt16 = 0
     private var onAccept: ((TCPConnection) -> Void)?
-    /// Nil unless the port is one of the loop's ``HostBook``.
-    private var strangers: Strangers?
+    /// The unauthenticated connections; nil unless the port is in the loop's ``HostDirectory``.
+    private var handshakes: PendingHandshakes?
 
     private init(_ state: LoopState, _ onAccept: @escaping (TCPConnection) -> Void)
         throws(LoopError)
@@ -28,11 +28,11 @@ public final class TCPListener: LoopHandle {
         _ onAccept: @escaping (TCPConnection) -> Void
     ) throws(LoopError) -> TCPListener {
         let listener = try TCPListener(state, onAccept)
-        let book = state.hostBook.flatMap { $0.hosts[port] == nil ? nil : $0 }
-        listener.strangers = book.map(Strangers.init)
+        let directory = state.hostDirectory.flatMap { $0.hosts[port] == nil ? nil : $0 }
+        listener.handshakes = directory.map(PendingHandshakes.init)
         do {
-            if isShared { try listener.share() }
-            try listener.listen(book?.address ?? address, port)
+            if isShared { try listener.enablePortReuse() }
+            try listener.listen(directory?.address ?? address, port)
         } catch {
             listener.close()
             throw error
@@ -47,8 +47,8 @@ public final class TCPListener: LoopHandle {
 
     override func didClose() { self.onAccept = nil }
 
-    /// This libuv knows no `SO_REUSEPORT`, so it is given a socket that has it.
-    private func share() throws(LoopError) {
+    /// Gives libuv a socket with `SO_REUSEPORT`, which this version cannot set itself.
+    private func enablePortReuse() throws(LoopError) {
         guard let tcp = self.pointer(as: uv_tcp_t.self) else { return }
         let descriptor = socket(AF_INET, Int32(SOCK_STREAM.rawValue | SOCK_CLOEXEC.rawValue), 0)
         guard descriptor >= 0 else { throw LoopError(-errno, while: "create a socket") }
@@ -87,14 +87,14 @@ public final class TCPListener: LoopHandle {
         else { return }
         guard let accepted = connection.stream, uv_accept(stream, accepted) == 0,
             let onAccept = self.onAccept,
-            self.strangers != nil || !self.state.acceptsOwnUserOnly || connection.caller == .own
+            self.handshakes != nil || !self.state.acceptsOwnUserOnly || connection.caller == .own
         else {
             connection.abort()
             return
         }
-        connection.disableDelay()
-        if let strangers = self.strangers {
-            strangers.examine(connection) { (self.onAccept ?? { $0.abort() })(connection) }
+        connection.disableNagle()
+        if let handshakes = self.handshakes {
+            handshakes.authenticate(connection) { (self.onAccept ?? { $0.abort() })(connection) }
         } else {
             onAccept(connection)
         }
@@ -140,7 +140,7 @@ final class ConnectRequest {
             }
         }
         if status < 0 {
-            // Told from the loop all the same, so that callers see one order of events.
+            // Report asynchronously, so that callers always see the same order of events.
             retained.release()
             _ = LoopTimer.start(self.connection.state, after: 0, every: nil) {
                 self.finished(status)
@@ -161,7 +161,7 @@ final class ConnectRequest {
             self.done(.failure(LoopError(status, while: action)))
             return
         }
-        self.connection.disableDelay()
+        self.connection.disableNagle()
         self.done(.success(self.connection))
         self.connection.resumeReading()
     }
@@ -212,10 +212,10 @@ extension EventLoop {
         }
     }
 
-    /// Connects to a port of this machine, or of the ``HostBook``.
+    /// Connects to a local port, or to one in the ``HostDirectory``.
     ///
-    /// `done` is called from the loop and sets the callbacks. With `ofAnyUser`
-    /// ``Dialling/keepToOwnUser()`` does not count.
+    /// `done` is called from the loop and sets the callbacks. `ofAnyUser` overrides
+    /// ``DialPolicy/restrictToOwnUser()``.
     public func connect(
         port: UInt16,
         at address: ListenAddress = .loopback,
@@ -229,30 +229,29 @@ extension EventLoop {
             self.timer(afterNanoseconds: 0) { done(.failure(error)) }
             return
         }
-        if let book = self.state.hostBook, let host = book.hosts[port], !ofAnyUser {
-            return HostDial(connection, to: host, port: port, done).start(by: book)
+        if let directory = self.state.hostDirectory, let host = directory.hosts[port], !ofAnyUser {
+            return HostDial(connection, to: host, port: port, done).start(by: directory)
         }
-        let wantsOwnUser = Dialling.isKeptToOwnUser && !ofAnyUser
+        let wantsOwnUser = DialPolicy.isRestrictedToOwnUser && !ofAnyUser
         ConnectRequest(connection, address, port, wantsOwnUser: wantsOwnUser, done).submit()
     }
 }
 
 extension TCPConnection {
-    /// Whether this machine asks, by its loopback address.
-    public var isFromHere: Bool { self.peer?.isLoopback ?? false }
+    public var isFromLoopback: Bool { self.peer?.isLoopback ?? false }
 
     /// The address of the other end; nil once it has gone.
     public var peer: ListenAddress? { self.address(by: uv_tcp_getpeername).map(ListenAddress.init) }
 
-    fileprivate func disableDelay() {
+    fileprivate func disableNagle() {
         if let tcp = self.pointer(as: uv_tcp_t.self) { uv_tcp_nodelay(tcp, 1) }
     }
 }
 
 extension LoopHandle {
-    /// Of a handle of TCP alone.
+    /// Returns a socket address; valid only for TCP handles.
     func address(
-        by ask: (
+        by getName: (
             UnsafePointer<uv_tcp_t>?, UnsafeMutablePointer<sockaddr>?, UnsafeMutablePointer<Int32>?
         ) -> Int32
     ) -> sockaddr_in? {
@@ -260,7 +259,7 @@ extension LoopHandle {
         var storage = sockaddr_in6()
         var length = Int32(MemoryLayout<sockaddr_in6>.size)
         let status = withUnsafeMutablePointer(to: &storage) {
-            $0.withMemoryRebound(to: sockaddr.self, capacity: 1) { ask(tcp, $0, &length) }
+            $0.withMemoryRebound(to: sockaddr.self, capacity: 1) { getName(tcp, $0, &length) }
         }
         guard status == 0 else { return nil }
         var address = withUnsafeBytes(of: storage) { $0.load(as: sockaddr_in.self) }

@@ -1,17 +1,16 @@
 import CUV
 import Glibc
 
-/// How a terminal treats keys, and how to have it back as it was.
+/// Saves, changes and restores a terminal's input modes.
 public struct TerminalModes: Sendable {
-    /// As found.
+    /// The original modes.
     private var former: termios
 
-    /// What a terminal is told besides: another screen, so that the one with the shell's lines
-    /// stays, and no cursor.
+    /// The escape sequences that switch to the alternate screen and hide the cursor.
     public static let enterText = "\u{1B}[?1049h\u{1B}[?25l"
     public static let leaveText = "\u{1B}[0m\u{1B}[?25h\u{1B}[?1049l"
 
-    /// Nil for what is no terminal.
+    /// Returns nil if the descriptor is not a terminal.
     public init?(of descriptor: Int32) {
         var modes = termios()
         guard tcgetattr(descriptor, &modes) == 0 else { return nil }
@@ -19,7 +18,7 @@ public struct TerminalModes: Sendable {
     }
 
     /// Keys come one by one, and are not shown; Ctrl-C and Ctrl-Z stay signals.
-    private var quiet: termios {
+    private var cbreak: termios {
         var modes = self.former
         modes.c_lflag &= ~tcflag_t(ICANON | ECHO)
         // Ctrl-S would hold up the whole view.
@@ -32,7 +31,7 @@ public struct TerminalModes: Sendable {
     }
 
     public func enter(_ descriptor: Int32) {
-        var modes = self.quiet
+        var modes = self.cbreak
         tcsetattr(descriptor, TCSAFLUSH, &modes)
     }
 
@@ -41,18 +40,18 @@ public struct TerminalModes: Sendable {
         tcsetattr(descriptor, TCSAFLUSH, &modes)
     }
 
-    /// As ``leave(_:)``, unless somebody else has set modes since: a shell does as soon as the view
-    /// has ended, and would lose its own.
+    /// Restores the modes unless another process has changed them, as a shell does after the view
+    /// exits.
     public func leaveIfEntered(_ descriptor: Int32) {
         guard let now = TerminalModes(of: descriptor) else { return }
-        if now.text == TerminalModes(former: self.quiet).text { self.leave(descriptor) }
+        if now.text == TerminalModes(former: self.cbreak).text { self.leave(descriptor) }
     }
 
-    // MARK: For the guardian's command line
+    // MARK: Command-line encoding
 
     private init(former: termios) { self.former = former }
 
-    /// All of them, in digits.
+    /// The original modes in hexadecimal.
     public var text: String {
         withUnsafeBytes(of: self.former) { bytes in
             bytes.map { ($0 < 16 ? "0" : "") + String($0, radix: 16) }.joined()

@@ -1,9 +1,9 @@
 import CUV
 import Glibc
 
-/// A UDP port of this machine that answers each datagram with at most one.
+/// A local UDP port that sends at most one response per datagram.
 public final class UDPResponder: LoopHandle {
-    /// Is given a datagram and its sender's address.
+    /// Returns the response to a datagram from an address, if any.
     public typealias Respond = ([UInt8], ListenAddress) -> [UInt8]?
 
     private var respond: Respond?
@@ -41,14 +41,14 @@ public final class UDPResponder: LoopHandle {
         reply.withUnsafeMutableBytes { bytes in
             let base = bytes.baseAddress?.assumingMemoryBound(to: CChar.self)
             var buffer = uv_buf_t(base: base, len: bytes.count)
-            // What the kernel has no room for is lost, as any datagram may be.
+            // The datagram is dropped if the kernel's buffer is full.
             _ = uv_udp_try_send(udp, &buffer, 1, sender)
         }
     }
 }
 
 extension EventLoop {
-    /// Answers datagrams at 127.0.0.1.
+    /// Serves datagrams on 127.0.0.1.
     public func respond(port: UInt16, _ respond: @escaping UDPResponder.Respond)
         throws(LoopError) -> UDPResponder
     {

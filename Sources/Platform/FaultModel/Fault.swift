@@ -15,7 +15,7 @@ public struct Fault: Sendable {
     public let spec: FaultSpec
     /// The description in lists: `partition us-east-1 ⇄ eu-west-1`.
     public private(set) var title: String
-    /// What happens to the processes of ``nodes`` and of the DAX nodes.
+    /// The effect on the processes of ``nodes`` and of the DAX nodes.
     public private(set) var process: ProcessEffect?
     public private(set) var nodes: [Int] = []
     /// The DAX nodes that the fault names, all of one cluster.
@@ -44,7 +44,7 @@ public struct Fault: Sendable {
     public private(set) var diskNodes: [Int] = []
 
     /// False for a restart, which ends as soon as its processes have exited.
-    public var lasts: Bool { self.spec.kind != .restart }
+    public var hasDuration: Bool { self.spec.kind != .restart }
     public var stopsProcesses: Bool { self.process != nil }
 
     public init(_ spec: FaultSpec, _ targets: FaultTargets) throws(FaultError) {
@@ -52,13 +52,13 @@ public struct Fault: Sendable {
         let targets = try targets.resolvingLeader(of: spec)
         switch spec {
         case .kill(let options), .restart(let options):
-            try self.stop(options.target, .killed, targets)
+            try self.stopProcesses(options.target, .killed, targets)
             try self.wipe(options)
-        case .freeze(let options): try self.stop(options.target, .stopped, targets)
+        case .freeze(let options): try self.stopProcesses(options.target, .stopped, targets)
         case .partition(let options):
-            try self.change(options.a, options.b, oneWay: options.oneWay, to: .cut, targets)
-        case .slow(let options): try self.slow(options, targets)
-        case .clock(let options): try self.skew(options, targets)
+            try self.changeLinks(options.a, options.b, oneWay: options.oneWay, to: .cut, targets)
+        case .slow(let options): try self.slowLinks(options, targets)
+        case .clock(let options): try self.skewClocks(options, targets)
         case .pauseReplication(let options):
             try self.pause(options.a, options.b, oneWay: options.oneWay, targets)
             self.title += " \(options.a) \(Self.arrow(options.oneWay)) \(options.b ?? "all others")"
@@ -104,7 +104,7 @@ public struct Fault: Sendable {
     ///
     /// The scheduler repeats this after a membership change, so that it covers new nodes too.
     /// `occurrence` becomes the ID of the fault's rule.
-    public func enter(_ id: Int, as occurrence: String = "", into plan: inout FaultPlan) {
+    public func addEffects(_ id: Int, as occurrence: String = "", into plan: inout FaultPlan) {
         if !self.links.isEmpty { plan.links.add(fault: id, self.links) }
         if !self.clocks.isEmpty { plan.add(fault: id, clocks: self.clocks) }
         if let disk = self.disk { plan.add(fault: id, disk, nodes: self.diskNodes) }
@@ -120,12 +120,12 @@ public struct Fault: Sendable {
     }
 
     /// Enters the effects on processes and endpoints, which a membership change preserves.
-    public func enterOnce(_ id: Int, into plan: inout FaultPlan) {
+    public func addProcessAndEndpointEffects(_ id: Int, into plan: inout FaultPlan) {
         if let (region, effect) = self.endpoint { plan.add(fault: id, endpoint: region, effect) }
         guard let process = self.process else { return }
-        if !self.lasts {
-            for node in self.nodes { plan.forgetKills(of: node) }
-            for node in self.daxNodes { plan.dax.forgetKills(of: node.name) }
+        if !self.hasDuration {
+            for node in self.nodes { plan.clearKills(of: node) }
+            for node in self.daxNodes { plan.dax.clearKills(of: node.name) }
         }
         if !self.nodes.isEmpty { plan.add(fault: id, process, nodes: self.nodes) }
         if let region = self.daxRegion { plan.dax.add(fault: id, process, region: region) }
@@ -136,7 +136,7 @@ public struct Fault: Sendable {
 
     // MARK: Processes
 
-    private mutating func stop(_ target: String, _ effect: ProcessEffect, _ targets: FaultTargets)
+    private mutating func stopProcesses(_ target: String, _ effect: ProcessEffect, _ targets: FaultTargets)
         throws(FaultError)
     {
         self.process = effect
@@ -167,7 +167,7 @@ public struct Fault: Sendable {
     private static func arrow(_ oneWay: Bool) -> String { oneWay ? "→" : "⇄" }
 
     /// Changes the links from side `a` to side `b` and, unless `oneWay`, back.
-    private mutating func change(
+    private mutating func changeLinks(
         _ a: String,
         _ b: String,
         oneWay: Bool,
@@ -193,7 +193,7 @@ public struct Fault: Sendable {
         }
     }
 
-    private mutating func slow(_ options: FaultSpec.Slow, _ targets: FaultTargets)
+    private mutating func slowLinks(_ options: FaultSpec.Slow, _ targets: FaultTargets)
         throws(FaultError)
     {
         let (latency, jitter) = (options.latencyUs, options.jitterUs)
@@ -220,7 +220,7 @@ public struct Fault: Sendable {
                 hint: "Specify --latency, --jitter, --loss or --bandwidth."
             )
         }
-        try self.change(options.a, options.b, oneWay: options.oneWay, to: effect, targets)
+        try self.changeLinks(options.a, options.b, oneWay: options.oneWay, to: effect, targets)
         var parts: [String] = []
         if latency > 0 { parts.append("+" + Quantity.text(nanoseconds: effect.latency)) }
         if jitter > 0 { parts.append("jitter " + Quantity.text(nanoseconds: effect.jitter)) }
@@ -229,7 +229,7 @@ public struct Fault: Sendable {
         self.title += " " + parts.joined(separator: ", ")
     }
 
-    private mutating func skew(_ options: FaultSpec.Clock, _ targets: FaultTargets)
+    private mutating func skewClocks(_ options: FaultSpec.Clock, _ targets: FaultTargets)
         throws(FaultError)
     {
         let nodes = try targets.nodes(options.target)
@@ -328,7 +328,7 @@ public struct Fault: Sendable {
                 )
             }
             let effect = EndpointEffect(
-                refuses: options.refuse,
+                rejects: options.refuse,
                 isSilent: options.blackhole,
                 error: shapeless.compactMap(\.error).first,
                 latency: shapeless.map(\.latency).max() ?? 0
@@ -392,7 +392,7 @@ public struct Fault: Sendable {
         case .cut: self.setLinks(between: nodes, others, .cut)
         case .slow: self.setLinks(between: nodes, others, LinkSettings(latency: outage.latency))
         // The region refuses other regions' connections, as it does those of clients.
-        case .refuse: self.pause(between: region, topology.presentRanks.filter { $0 != region })
+        case .reject: self.pause(between: region, topology.presentRanks.filter { $0 != region })
         case .errors: break
         }
     }

@@ -11,9 +11,9 @@ public enum ProcessEffect: Hashable, Sendable {
 
 /// The effect of one fault, or of all faults combined, on a region's endpoint.
 public struct EndpointEffect: Hashable, Sendable {
-    public var refuses: Bool
+    public var rejects: Bool
     public var isSilent: Bool
-    /// What happens to writes while ``isSilent``.
+    /// The handling of writes while ``isSilent``.
     public var inFlight: InFlightPolicy
     /// An HTTP status or an error's name.
     public var error: String?
@@ -24,13 +24,13 @@ public struct EndpointEffect: Hashable, Sendable {
     public var hasEmptyRecord = false
 
     public init(
-        refuses: Bool = false,
+        rejects: Bool = false,
         isSilent: Bool = false,
         inFlight: InFlightPolicy = .drop,
         error: String? = nil,
         latency: Nanoseconds = 0
     ) {
-        self.refuses = refuses
+        self.rejects = rejects
         self.isSilent = isSilent
         self.inFlight = inFlight
         self.error = error
@@ -62,7 +62,7 @@ public typealias RegionPair = DirectedLink
 /// any order, is therefore the same as never having injected it.
 public struct FaultPlan: Sendable {
     public var links: LinkPlan
-    public var dax = DaxHolds()
+    public var dax = DaxProcessFaults()
     private let baseClocks: [ClockSettings]
     private var clocks: [(fault: Int, nodes: [Int: ClockSettings])] = []
     private var processes: [(fault: Int, nodes: Set<Int>, effect: ProcessEffect)] = []
@@ -161,7 +161,7 @@ public struct FaultPlan: Sendable {
     /// Removes a fault, except the endpoint effect of one that also stops nodes.
     ///
     /// Such an endpoint stays down until its nodes can serve. ``remove(fault:)`` then releases it.
-    public mutating func lift(fault: Int) {
+    public mutating func removeKeepingEndpoint(fault: Int) {
         let stopsNodes = self.processes.contains { $0.fault == fault }
         let endpoints = self.endpoints
         self.remove(fault: fault)
@@ -169,7 +169,7 @@ public struct FaultPlan: Sendable {
     }
 
     /// Releases a node from all faults that keep it dead, because it is being restarted.
-    public mutating func forgetKills(of node: Int) {
+    public mutating func clearKills(of node: Int) {
         for index in self.processes.indices where self.processes[index].effect == .killed {
             self.processes[index].nodes.remove(node)
         }
@@ -268,7 +268,7 @@ public struct FaultPlan: Sendable {
     public func endpoint(of region: Int) -> EndpointEffect {
         var sum = EndpointEffect.none
         for endpoint in self.endpoints where endpoint.region == region {
-            sum.refuses = sum.refuses || endpoint.effect.refuses
+            sum.rejects = sum.rejects || endpoint.effect.rejects
             if endpoint.effect.isSilent, !sum.isSilent || sum.inFlight == .deliver {
                 sum.inFlight = endpoint.effect.inFlight
             }
@@ -335,7 +335,7 @@ public struct FaultPlan: Sendable {
     }
 
     /// Whether any effect of a fault is in the plan.
-    public func holds(fault: Int) -> Bool { self.faults.contains(fault) }
+    public func contains(fault: Int) -> Bool { self.faults.contains(fault) }
 
     /// The faults that have any effect in the plan.
     public var faults: Set<Int> {

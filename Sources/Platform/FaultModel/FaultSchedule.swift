@@ -36,10 +36,10 @@ public struct FaultSchedule: Equatable, Sendable {
             throw FaultError("--count requires --every", hint: "For example: --every 5s --count 3")
         }
         let time = timing.isUnscaled ? .real : topology.tables.time
-        self.duration = fault.lasts ? time.span(written: .milliseconds(duration)) : 0
+        self.duration = fault.hasDuration ? time.span(written: .milliseconds(duration)) : 0
         self.period = time.span(written: .milliseconds(period))
         self.count = period == 0 ? 1 : count == 0 ? nil : Int(count)
-        self.isEndless = self.count == nil || fault.lasts && self.duration == 0
+        self.isEndless = self.count == nil || fault.hasDuration && self.duration == 0
         if period > 0 { try self.checkRepetition(of: fault) }
     }
 
@@ -53,7 +53,7 @@ public struct FaultSchedule: Equatable, Sendable {
         guard self.period >= Self.periodMin else {
             throw FaultError("--every must be at least 100ms")
         }
-        guard !fault.lasts || (1..<self.period).contains(self.duration) else {
+        guard !fault.hasDuration || (1..<self.period).contains(self.duration) else {
             throw FaultError(
                 "--every requires a shorter --for",
                 hint: "For 300 ms of every second: --for 300ms --every 1s"

@@ -67,7 +67,7 @@ public struct FaultTargets: Sendable {
             return [leader]
         }
         guard let nodes = self.topology.nodes(matching: word) else {
-            throw self.unknown(word, among: self.topology.selectorWords + [FaultSpec.Leader.target])
+            throw self.unknown(word, among: self.topology.selectorNames + [FaultSpec.Leader.target])
         }
         return nodes.map { Int($0.index) }
     }

@@ -39,7 +39,7 @@ public struct DirectedLink: Hashable, Comparable, Sendable {
         self.target = target
     }
 
-    public static func < (lhs: Self, rhs: Self) -> Bool {
+    public static func < (_ lhs: Self, _ rhs: Self) -> Bool {
         (lhs.source, lhs.target) < (rhs.source, rhs.target)
     }
 }

@@ -11,7 +11,7 @@ public enum OutageShape: String, CaseIterable, Sendable {
     /// The region is partitioned from clients and other regions.
     case cut
     /// Connections are refused.
-    case refuse
+    case reject = "refuse"
     /// Connections are accepted, but no request gets a response.
     case silent
     /// Every request gets an error.
@@ -20,13 +20,13 @@ public enum OutageShape: String, CaseIterable, Sendable {
     case slow
 
     /// The shapes that an endpoint can have while its nodes stay healthy.
-    public static let ofEndpoints: [OutageShape] = [.refuse, .silent, .errors, .slow]
+    public static let ofEndpoints: [OutageShape] = [.reject, .silent, .errors, .slow]
 
     /// Whether clients at the region's endpoint get no response.
     public var isSilent: Bool { self == .silent || self == .cut }
 }
 
-/// The fate of a write that reaches the endpoint of a silent or cut-off region.
+/// The outcome of a write that reaches the endpoint of a silent or cut-off region.
 public enum InFlightPolicy: String, CaseIterable, Sendable {
     /// The write never executes.
     case drop
@@ -112,7 +112,7 @@ public struct Outage: Equatable, Sendable {
     /// The effect on the region's endpoint.
     public var endpoint: EndpointEffect {
         switch self.shape {
-        case .dead, .refuse: EndpointEffect(refuses: true)
+        case .dead, .reject: EndpointEffect(rejects: true)
         case .cut, .silent: EndpointEffect(isSilent: true, inFlight: self.inFlight)
         case .errors: EndpointEffect(error: self.error)
         case .slow: EndpointEffect(latency: self.latency)
@@ -122,7 +122,7 @@ public struct Outage: Equatable, Sendable {
     /// The description in a fault's title: `errors AccessDeniedException`, `slow +1s`.
     public var text: String {
         switch self.shape {
-        case .dead, .cut, .refuse, .silent:
+        case .dead, .cut, .reject, .silent:
             self.shape.rawValue + (self.inFlight == .deliver ? ", writes held" : "")
         case .errors: "errors \(self.error ?? "")"
         case .slow: "slow +" + Quantity.text(nanoseconds: self.latency)
@@ -133,15 +133,15 @@ public struct Outage: Equatable, Sendable {
 extension EndpointEffect {
     /// Describes how some or all requests fail; nil if they succeed, even if slowly.
     public var outage: String? {
-        if self.refuses { return "refuses connections" }
+        if self.rejects { return "refuses connections" }
         if self.isSilent { return "never answers" }
         if let error = self.error { return "answers \(error)" }
         let failing = self.partial.filter { $0.effect != OutageShape.slow.rawValue }
         guard let rule = failing.first(where: \.selector.selectsAll) else {
-            return failing.isEmpty ? nil : OutageWords.failsSome
+            return failing.isEmpty ? nil : DegradedEndpointText.failsSome
         }
         return EndpointEffect(
-            refuses: rule.effect == OutageShape.refuse.rawValue,
+            rejects: rule.effect == OutageShape.reject.rawValue,
             isSilent: rule.effect == OutageShape.silent.rawValue,
             error: rule.error
         ).outage

@@ -36,7 +36,7 @@ extension RequestRule {
 
     private func validate() throws(FaultError) {
         let selector = self.selector
-        guard (1...RequestSelector.whole).contains(selector.sharePpm ?? 1) else {
+        guard (1...RequestSelector.fullSharePpm).contains(selector.sharePpm ?? 1) else {
             throw FaultError("--share must be more than 0% and at most 100%")
         }
         guard selector.seed == nil || selector.sharePpm != nil else {
@@ -78,10 +78,10 @@ extension RequestRule {
 }
 
 extension RequestSelector {
-    static let whole: UInt64 = 1_000_000
+    static let fullSharePpm: UInt64 = 1_000_000
 
     /// Whether chance decides which requests are selected.
-    public var isRandom: Bool { self.sharePpm ?? Self.whole < Self.whole }
+    public var isRandom: Bool { self.sharePpm ?? Self.fullSharePpm < Self.fullSharePpm }
 
     /// Whether every request of the region is selected.
     var selectsAll: Bool {

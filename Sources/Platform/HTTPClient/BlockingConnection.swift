@@ -19,14 +19,14 @@ public final class BlockingConnection {
     /// Sends a request and returns its response, or nil if no valid JSON response arrives.
     public func exchange(
         _ request: [UInt8],
-        _ timeoutMilliseconds: Int
+        timeoutMilliseconds: Int
     ) throws(LoopError) -> (status: Int, json: JSONValue)? {
-        try self.send(request, timeoutMilliseconds)
+        try self.send(request, timeoutMilliseconds: timeoutMilliseconds)
         guard let response = try self.receive(timeoutMilliseconds) else { return nil }
         return response.json.map { (response.status, $0) }
     }
 
-    public func send(_ request: [UInt8], _ timeoutMilliseconds: Int) throws(LoopError) {
+    public func send(_ request: [UInt8], timeoutMilliseconds: Int) throws(LoopError) {
         try self.socket.send(request, timeoutMilliseconds: timeoutMilliseconds)
     }
 

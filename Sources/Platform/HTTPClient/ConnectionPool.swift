@@ -107,8 +107,8 @@ final class ConnectionPool {
                 self.idle[port, default: []].append(connection)
                 self.idleCount += 1
             }
-            let answer = HTTPAnswer(response, startedAt: call.startedAt, sentAt: call.sentAt)
-            self.end(call, .success(answer))
+            let timed = HTTPClientResponse(response, startedAt: call.startedAt, sentAt: call.sentAt)
+            self.end(call, .success(timed))
         } catch {
             self.end(call, .failure(.malformed))
         }

@@ -17,10 +17,10 @@ extension EventLoop {
         limits: HTTPLimits = HTTPLimits(),
         readsUntilClose: Bool = false,
         done: @escaping (Result<ReceivedResponse, HTTPFailure>) -> Void
-    ) -> OpenQuestion {
+    ) -> OneShotRequest {
         var reader = ResponseReader(limits: limits)
         var response: ReceivedResponse?
-        return self.ask(port: port, at: address, ofAnyUser: ofAnyUser, request, patience: timeout) {
+        return self.sendRequest(port: port, at: address, ofAnyUser: ofAnyUser, request, timeout: timeout) {
             do throws(HTTPError) { response = try reader.read($0) } catch { return true }
             response?.arrivedAt = self.now
             return response != nil

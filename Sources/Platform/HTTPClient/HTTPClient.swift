@@ -3,7 +3,7 @@ import HTTP
 public import JSON
 
 /// A response with its own copy of the body, and its timing.
-public struct HTTPAnswer: Equatable, Sendable {
+public struct HTTPClientResponse: Equatable, Sendable {
     public var status: Int
     public var body: [UInt8]
     /// The nanoseconds to the end of the response, including any time spent connecting.
@@ -13,7 +13,7 @@ public struct HTTPAnswer: Equatable, Sendable {
     /// The nanoseconds from sending the request to the end of the response.
     public var roundTrip: UInt64 = 0
     /// The item's timestamp from `x-atoll-stamp`, as `time.rank`; empty unless requested.
-    public var stamp = ""
+    public var timestamp = ""
 
     public init(status: Int, body: [UInt8], elapsed: UInt64) {
         self.status = status
@@ -25,7 +25,7 @@ public struct HTTPAnswer: Equatable, Sendable {
         let end = response.arrivedAt
         self.init(status: response.status, body: Array(response.body), elapsed: end - startedAt)
         (self.arrivedAt, self.roundTrip) = (end, end - sentAt)
-        self.stamp = String(decoding: response.bytes[response.message.stamp], as: UTF8.self)
+        self.timestamp = String(decoding: response.bytes[response.message.timestamp], as: UTF8.self)
     }
 
     public var json: JSONValue? { try? JSONValue(parsing: self.body) }
@@ -46,13 +46,13 @@ public enum HTTPFailure: Error, Equatable, Sendable {
     /// Connecting failed for another reason.
     case failed(String)
 
-    public init(_ failure: QuestionFailure) {
+    public init(_ failure: OneShotFailure) {
         switch failure {
         case .timedOut: self = .timedOut
         case .closed, .broken: self = .closed
         case .unreachable(let error):
             self = error.isRefused ? .refused : .failed(error.description)
-            if error.isOfOtherKey { self = .otherKey }
+            if error.isKeyMismatch { self = .otherKey }
         }
     }
 
@@ -76,13 +76,13 @@ public enum HTTPFailure: Error, Equatable, Sendable {
     }
 }
 
-public typealias HTTPResult = Result<HTTPAnswer, HTTPFailure>
+public typealias HTTPResult = Result<HTTPClientResponse, HTTPFailure>
 
 extension HTTPResult {
     /// The JSON body of a response with status 200.
     public var okJSON: JSONValue? {
-        guard case .success(let answer) = self, answer.status == 200 else { return nil }
-        return answer.json
+        guard case .success(let response) = self, response.status == 200 else { return nil }
+        return response.json
     }
 }
 
@@ -127,7 +127,7 @@ public final class HTTPClient {
     private let loop: EventLoop
     private let pool: ConnectionPool?
     /// The round-trip time to each port on another host, in nanoseconds, which extends timeouts.
-    public var detours: [UInt16: UInt64] = [:]
+    public var remoteRoundTrips: [UInt16: UInt64] = [:]
     /// Connecting, the handshake and the request take one round trip each, and one is spare.
     private static let roundTripsPerRequest: UInt64 = 4
 
@@ -137,12 +137,12 @@ public final class HTTPClient {
         self.pool = keepsConnections ? ConnectionPool(loop) : nil
     }
 
-    public func send(_ request: Request) async -> HTTPResult { await self.gather([request])[0] }
+    public func send(_ request: Request) async -> HTTPResult { await self.sendAll([request])[0] }
 
     /// Sends all requests at once, and returns the results in their order.
     ///
     /// Once `isAbandoned` returns true, it stops waiting for the missing responses.
-    public func gather(
+    public func sendAll(
         _ requests: [Request],
         until isAbandoned: (() -> Bool)? = nil
     ) async -> [HTTPResult] {
@@ -165,7 +165,7 @@ public final class HTTPClient {
         return await withCheckedContinuation { continuation in
             var results = [HTTPResult?](repeating: nil, count: requests.count)
             var missing = requests.count
-            var open: [OpenQuestion] = []
+            var open: [OneShotRequest] = []
             for (index, (request, builder)) in requests.enumerated() {
                 let done = { (result: HTTPResult) in
                     results[index] = result
@@ -175,34 +175,34 @@ public final class HTTPClient {
                 let bytes = builder.bytes(body: request.body?.serialized() ?? [])
                 let timeout =
                     request.timeoutMilliseconds * 1_000_000
-                    + Self.roundTripsPerRequest * (self.detours[request.port] ?? 0)
+                    + Self.roundTripsPerRequest * (self.remoteRoundTrips[request.port] ?? 0)
                 if let pool = self.pool, request.mayReuseConnection, isAbandoned == nil {
                     pool.send(bytes, port: request.port, timeout: timeout, done: done)
                 } else {
                     open.append(self.start(bytes, port: request.port, timeout: timeout, done))
                 }
             }
-            if let isAbandoned { self.abandon(open, when: isAbandoned) }
+            if let isAbandoned { self.cancel(open, when: isAbandoned) }
         }
     }
 
-    private func abandon(_ open: [OpenQuestion], when isAbandoned: @escaping () -> Bool) {
+    private func cancel(_ open: [OneShotRequest], when isAbandoned: @escaping () -> Bool) {
         _ = self.loop.timer(afterNanoseconds: 20_000_000) {
             if isAbandoned() {
-                for question in open { question.abandon() }
+                for call in open { call.cancel() }
             } else if open.contains(where: \.isOpen) {
-                self.abandon(open, when: isAbandoned)
+                self.cancel(open, when: isAbandoned)
             }
         }
     }
 
     /// A DynamoDB request to a region's endpoint or to a node.
-    public struct Question: Sendable {
+    public struct DynamoDBCall: Sendable {
         public var operation: String
         public var body: JSONValue
         public var port: UInt16
         /// Whether the response should include the item's timestamp.
-        public var tellsStamp: Bool
+        public var includesTimestamp: Bool
         /// Whether the request may use the operations that nodes reserve for the supervisor.
         public var isControl = false
         /// The path and query of the request.
@@ -212,33 +212,33 @@ public final class HTTPClient {
             _ operation: String,
             _ body: JSONValue,
             port: UInt16,
-            tellsStamp: Bool = false
+            includesTimestamp: Bool = false
         ) {
             self.operation = operation
             self.body = body
             self.port = port
-            self.tellsStamp = tellsStamp
+            self.includesTimestamp = includesTimestamp
         }
     }
 
     /// Sends unsigned DynamoDB requests at once, and returns the results in their order.
     public func dynamoDB(
-        _ questions: [Question],
+        _ calls: [DynamoDBCall],
         timeoutMilliseconds: UInt64 = 10_000,
         until isAbandoned: (() -> Bool)? = nil
     ) async -> [HTTPResult] {
         await self.exchange(
-            questions.map { question in
-                let host = "127.0.0.1:\(question.port)"
-                var builder = HTTPRequestBuilder.dynamoDB(question.operation, host: host)
-                builder.target = question.target
-                if question.tellsStamp { builder.setHeader("x-atoll-history", "1") }
-                if question.isControl { builder.setHeader("x-atoll-control", "1") }
+            calls.map { call in
+                let host = "127.0.0.1:\(call.port)"
+                var builder = HTTPRequestBuilder.dynamoDB(call.operation, host: host)
+                builder.target = call.target
+                if call.includesTimestamp { builder.setHeader("x-atoll-history", "1") }
+                if call.isControl { builder.setHeader("x-atoll-control", "1") }
                 let request = Request(
                     "POST",
                     "/",
-                    port: question.port,
-                    body: question.body,
+                    port: call.port,
+                    body: call.body,
                     timeoutMilliseconds: timeoutMilliseconds
                 )
                 return (request, builder)
@@ -254,8 +254,8 @@ public final class HTTPClient {
         port: UInt16,
         timeoutMilliseconds: UInt64 = 10_000
     ) async -> HTTPResult {
-        let question = Question(operation, body, port: port)
-        return await self.dynamoDB([question], timeoutMilliseconds: timeoutMilliseconds)[0]
+        let call = DynamoDBCall(operation, body, port: port)
+        return await self.dynamoDB([call], timeoutMilliseconds: timeoutMilliseconds)[0]
     }
 
     private func start(
@@ -263,11 +263,11 @@ public final class HTTPClient {
         port: UInt16,
         timeout: UInt64,
         _ done: @escaping (HTTPResult) -> Void
-    ) -> OpenQuestion {
+    ) -> OneShotRequest {
         let start = self.loop.now
-        weak var handle: OpenQuestion?
+        weak var handle: OneShotRequest?
         let open = self.loop.exchange(request, port: port, timeout: timeout) { result in
-            done(result.map { HTTPAnswer($0, startedAt: start, sentAt: handle?.sentAt ?? start) })
+            done(result.map { HTTPClientResponse($0, startedAt: start, sentAt: handle?.sentAt ?? start) })
         }
         handle = open
         return open

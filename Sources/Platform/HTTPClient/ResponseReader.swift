@@ -38,5 +38,5 @@ struct ResponseReader {
     }
 
     /// Frees the last response, so that an idle connection holds no large buffer.
-    mutating func release() { self.parser.forget() }
+    mutating func release() { self.parser.discardResponse() }
 }

@@ -34,9 +34,9 @@ public struct DataMigration {
         }
         do {
             // A corrupt identity file does not make the database beside it unreadable.
-            let unborn = identities.filter { !$0.isReady }.map(\.node)
+            let uninitialized = identities.filter { !$0.isReady }.map(\.node)
             try migration.migrate(
-                nodes.filter { !unborn.contains($0) },
+                nodes.filter { !uninitialized.contains($0) },
                 of: first.cluster,
                 requested
             )
@@ -84,13 +84,13 @@ public struct DataMigration {
                 "  warning: \(node.name) has no data; only what other nodes hold is migrated"
             )
         }
-        var charter = Charter(founding: topology, cluster: cluster)
-        for region in topology.regions { charter.settle(region.name) }
+        var membership = ClusterMembership(bootstrapping: topology, cluster: cluster)
+        for region in topology.regions { membership.markEstablished(region.name) }
         let plans = TablePlan.all(for: old.tables, in: topology.regions.map(\.id))
             .sorted { ($0.local?.record.id.number ?? .max) < ($1.local?.record.id.number ?? .max) }
         var done = 0
         for region in topology.regions {
-            var writer = try RegionWriter(region.id, charter, in: self.folders.staging)
+            var writer = try RegionWriter(region.id, membership, in: self.folders.staging)
             for plan in plans where plan.region == region.id {
                 let table = writer.create(plan)
                 var loader = TableLoader(table, in: writer, self.progress)

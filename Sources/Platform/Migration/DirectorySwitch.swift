@@ -21,7 +21,7 @@ struct DirectorySwitch {
         try Files.remove(self.staging)
         guard Files.exists(self.complete) else { return }
         // Renamed first, so that a partly deleted copy is never taken for a complete one.
-        try self.move(self.complete, to: Files.isGone(self.nodes) ? self.nodes : self.staging)
+        try self.move(self.complete, to: Files.isMissing(self.nodes) ? self.nodes : self.staging)
         try Files.remove(self.staging)
     }
 
@@ -35,7 +35,7 @@ struct DirectorySwitch {
         try self.move(self.staging, to: self.complete)
         // Format 1 has none of these files. They describe a migration that the user rolled back.
         for file in [
-            self.directory.charterFile, self.directory.starts, self.directory.conflictNumbers,
+            self.directory.membershipFile, self.directory.starts, self.directory.conflictNumbers,
         ] {
             try Files.remove(file)
         }

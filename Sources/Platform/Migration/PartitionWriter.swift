@@ -74,8 +74,8 @@ final class PartitionWriter {
     func record(_ old: ConflictRecord) throws {
         var conflict = old
         let stored = try self.state.storedRecord(ItemKey(trusted: old.key), self.store)
-        if let stored, stored.stamp == old.winner {
-            conflict.winnerImage = ConflictRecord.kept(stored.image)
+        if let stored, stored.timestamp == old.winner {
+            conflict.winnerImage = ConflictRecord.retainedImage(stored.image)
         }
         var writer = ByteWriter()
         writer.u8(Self.conflictCommand)
@@ -117,7 +117,7 @@ final class PartitionWriter {
             let storage = self.replicas[slot].storage
             try self.replicas[slot].state.apply(command, at: index, storage.items)
             self.replicas[slot].state.persistMeta(into: storage.items)
-            try storage.commitRestored()
+            try storage.commitReplayed()
             self.replicas[slot].state.turnCommitted()
         }
     }

@@ -14,22 +14,22 @@ struct RegionWriter {
     private var nodes:
         [NodeID: (items: RocksStore, files: JournalDirectory, storage: NodeStorage)] = [:]
 
-    init(_ id: RegionID, _ charter: Charter, in folder: String) throws {
-        let layout = charter.layout
+    init(_ id: RegionID, _ membership: ClusterMembership, in folder: String) throws {
+        let layout = membership.layout
         self.id = id
         self.catalog = Catalog(
             region: id,
-            ring: layout.founders(of: id),
-            replicationFactor: charter.replicationFactor
+            ring: layout.initialRing(of: id),
+            replicationFactor: membership.replicationFactor
         )
         for node in layout.nodes(in: id) {
             let name = layout.member(node).name
             let path = "\(folder)/\(name)/data"
             let identity = StoreIdentity(
-                cluster: charter.cluster,
+                cluster: membership.cluster,
                 node: name,
                 incarnation: 1,
-                charter: charter.text
+                membership: membership.text
             )
             let items = try RocksStore(path: path, identity: identity, create: true)
             let files = try JournalDirectory(path, isSynced: true)
@@ -61,13 +61,13 @@ struct RegionWriter {
         var checkpoint = ByteWriter()
         checkpoint.u64(self.catalog.version)
         checkpoint.block(self.catalog.encoded)
-        let voters = self.catalog.roster.voters.map(self.catalog.current)
+        let voters = self.catalog.nodeList.voters.map(self.catalog.currentReplica)
         let members = Configuration(
             voters: voters,
             learners: self.catalog.replicas.filter { !voters.contains($0) }
         )
         for (items, files, storage) in self.nodes.values {
-            storage.put(.meta, PartitionKeys.foreign(.catalog), checkpoint.bytes)
+            storage.put(.meta, PartitionKeys.groupRecord(.catalog), checkpoint.bytes)
             storage.createGroup(.catalog, members, applied: self.catalog.version)
             try storage.commit(sync: true)
             try items.flush(waits: true)
@@ -81,9 +81,9 @@ extension NodeStorage {
     /// Creates a Raft replica whose state includes entries `1...applied` and whose log is empty.
     func createGroup(_ id: PartitionID, _ members: Configuration, applied: UInt64) {
         let base = LogPosition(index: LogIndex(applied), term: applied == 0 ? .zero : Term(1))
-        self.journal.restart(id, behind: base)
+        self.journal.resetLog(id, after: base)
         self.journal.setVote(base.term, nil, of: id)
         self.journal.setMembers(members, at: .zero, of: id)
-        self.journal.applied(through: base.index, by: id)
+        self.journal.setApplied(through: base.index, of: id)
     }
 }

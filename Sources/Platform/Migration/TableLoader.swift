@@ -18,7 +18,7 @@ struct TableLoader {
     /// Supplies the time of the conflicts that the merge decides.
     private var clocks: Clocks
     /// The versions of each key that have already been compared with a different version.
-    private var contenders: [ItemKey: [Stamp]] = [:]
+    private var contenders: [ItemKey: [HybridTimestamp]] = [:]
 
     init(_ table: TableRecord, in region: RegionWriter, _ progress: Progress) {
         let descriptor = TableDescriptor(
@@ -83,14 +83,14 @@ struct TableLoader {
     private mutating func isNew(_ version: OldPartition.Version, to partition: PartitionWriter)
         throws -> Bool
     {
-        let (key, stamp) = (version.key, version.record.stamp)
+        let (key, timestamp) = (version.key, version.record.timestamp)
         guard let stored = try partition.state.storedRecord(key, partition.store) else {
             return true
         }
-        guard stored.stamp != stamp, self.contenders[key]?.contains(stamp) != true else {
+        guard stored.timestamp != timestamp, self.contenders[key]?.contains(timestamp) != true else {
             return false
         }
-        self.contenders[key, default: []] += [stored.stamp, stamp]
+        self.contenders[key, default: []] += [stored.timestamp, timestamp]
         return true
     }
 

@@ -24,14 +24,14 @@ struct TablePlan {
             by: \.record.name
         )
         return byName.sorted { $0.key < $1.key }.flatMap {
-            self.plans(forNamesakes: $0.value, regions)
+            self.plans(forSameName: $0.value, in: regions)
         }
     }
 
     /// Tables of one name may be unrelated.
     ///
     /// Replicas of one global table share a creation time.
-    private static func plans(forNamesakes tables: [OldTable], _ regions: [RegionID]) -> [Self] {
+    private static func plans(forSameName tables: [OldTable], in regions: [RegionID]) -> [Self] {
         var vacant = Set(regions).subtracting(tables.map(\.region))
         var waiting = tables.sorted {
             ($0.membership?.version ?? (0, 0)) < ($1.membership?.version ?? (0, 0))
@@ -78,14 +78,14 @@ struct TablePlan {
             GlobalTableID(region: home, table: newest.record.id, createdAt: newest.record.createdAt)
         )
         let protected = copies.filter(\.record.settings.isDeletionProtected).map(\.region)
-        let joined = global.version.stamp
+        let joined = global.version.timestamp
         global.replicas = members.sorted().map {
             .init(
                 region: $0,
                 status: .active,
-                sponsor: home,
+                backfillSource: home,
                 joined: joined,
-                isFilled: true,
+                isBackfilled: true,
                 isProtected: protected.contains($0)
             )
         }

@@ -1,6 +1,6 @@
 import HTTP
 
-/// What a bucket refuses, under the code that DynamoDB would tell: `S3NoSuchBucket`.
+/// A bucket failure with the code that DynamoDB reports, such as `S3NoSuchBucket`.
 public struct BucketError: Error, Equatable, Sendable {
     public var code: String
     public var message: String
@@ -23,7 +23,7 @@ public struct BucketError: Error, Equatable, Sendable {
         "More than \(StoredObject.listedMax) objects have the prefix"
     )
 
-    /// An object is not what it was when it was listed.
+    /// The error for an object that changed after it was listed.
     public static let overwritten = BucketError(
         "PreconditionFailed",
         "The S3 object could not be imported because it was overwritten"
@@ -32,7 +32,7 @@ public struct BucketError: Error, Equatable, Sendable {
 
 /// An object as it was listed.
 public struct StoredObject: Equatable, Sendable {
-    /// As many as the service imports.
+    /// The maximum number of objects that DynamoDB imports.
     static let listedMax = 50_000
 
     public let key: String
@@ -43,21 +43,21 @@ public struct StoredObject: Equatable, Sendable {
 
 /// Objects by their keys; every call blocks.
 public protocol Bucket {
-    /// Makes the bucket, unless it is there.
+    /// Creates the bucket if it does not exist.
     func create() throws(BucketError)
     /// The objects whose keys begin with some text, in the order of their keys' bytes.
     func list(prefix: String) throws(BucketError) -> [StoredObject]
-    /// At least one byte of an object and at most some megabytes, from an offset below its size.
+    /// Reads between one byte and a few megabytes, from an offset within the object.
     func read(_ object: StoredObject, from offset: Int) throws(BucketError) -> [UInt8]
     func etag(of object: StoredObject) throws(BucketError) -> String
-    /// Puts an object in one step, and tells its entity tag.
+    /// Writes an object atomically and returns its ETag.
     @discardableResult func write(_ bytes: [UInt8], to key: String) throws(BucketError) -> String
-    /// No such object is fine.
+    /// Deletes an object; a missing object is not an error.
     func remove(_ key: String) throws(BucketError)
 }
 
 /// Where a cluster's buckets are: in a folder, or at the S3 that its topology names.
-public struct BucketPlace: Sendable {
+public struct BucketLocation: Sendable {
     private let folder: String
     private let address: String?
     private let region: String
@@ -68,7 +68,7 @@ public struct BucketPlace: Sendable {
         self.region = region
     }
 
-    /// Whether it exists shows when it is used.
+    /// Returns a bucket without checking that it exists.
     public func bucket(named name: String) throws(BucketError) -> any Bucket {
         guard !name.isEmpty, !name.hasPrefix("."), PercentCoding.encoded(name) == name else {
             throw BucketError("InvalidBucketName", "The specified bucket is not valid: \(name)")

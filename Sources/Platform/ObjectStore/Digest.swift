@@ -1,7 +1,7 @@
 import CCrypto
 import Primitives
 
-/// A checksum of what is given in pieces, by OpenSSL's libcrypto.
+/// An incremental hash, computed by OpenSSL's libcrypto.
 public final class Digest {
     private let context = EVP_MD_CTX_new()
 
@@ -29,15 +29,15 @@ public final class Digest {
         return self
     }
 
-    func finish() -> [UInt8] { Self.filled { EVP_DigestFinal_ex(self.context, $0, $1) } }
+    func finish() -> [UInt8] { Self.collectDigest { EVP_DigestFinal_ex(self.context, $0, $1) } }
 
     /// HMAC with SHA-256.
     static func hmac(_ text: String, key: [UInt8]) -> [UInt8] {
         let bytes = Array(text.utf8)
-        return self.filled { HMAC(EVP_sha256(), key, Int32(key.count), bytes, bytes.count, $0, $1) }
+        return self.collectDigest { HMAC(EVP_sha256(), key, Int32(key.count), bytes, bytes.count, $0, $1) }
     }
 
-    private static func filled<Ignored>(
+    private static func collectDigest<Ignored>(
         by fill: (UnsafeMutablePointer<UInt8>, UnsafeMutablePointer<UInt32>) -> Ignored
     ) -> [UInt8] {
         var bytes = [UInt8](repeating: 0, count: Int(EVP_MAX_MD_SIZE))

@@ -9,7 +9,7 @@ struct FolderBucket: Bucket {
     let folder: String
 
     func create() throws(BucketError) {
-        try Self.doing { () throws(FileError) in try Files.createDirectory(self.folder) }
+        try Self.mappingFileErrors { () throws(FileError) in try Files.createDirectory(self.folder) }
     }
 
     func list(prefix: String) throws(BucketError) -> [StoredObject] {
@@ -26,7 +26,7 @@ struct FolderBucket: Bucket {
         while let key = pending.popLast() {
             let path = "\(self.folder)/\(key)"
             var status = stat()
-            // Links to files are followed; those to folders could lead in a circle.
+            // Follow links to files, but not to folders, which could form a cycle.
             if lstat(path, &status) == 0, status.st_mode & S_IFMT == S_IFDIR {
                 pending += try Self.names(in: path).map { "\(key)/\($0)" }
             } else if stat(path, &status) == 0, status.st_mode & S_IFMT == S_IFREG {
@@ -37,7 +37,7 @@ struct FolderBucket: Bucket {
         return objects.sorted { $0.key.utf8.lexicographicallyPrecedes($1.key.utf8) }
     }
 
-    /// A folder that may not be read is not an empty one.
+    /// Lists a folder, and throws instead of treating an unreadable one as empty.
     private static func names(in path: String) throws(BucketError) -> [String] {
         guard access(path, R_OK | X_OK) == 0 || !Files.isDirectory(path) else {
             throw BucketError("AccessDenied", "cannot list \(path)")
@@ -84,14 +84,14 @@ struct FolderBucket: Bucket {
 
     func write(_ bytes: [UInt8], to key: String) throws(BucketError) -> String {
         let path = try self.path(key)
-        try Self.doing { () throws(FileError) in
+        try Self.mappingFileErrors { () throws(FileError) in
             try Files.createDirectory(Files.directory(of: path))
             try Files.write(bytes, to: path)
         }
         return Digest.md5().adding(bytes).finish().hexadecimal
     }
 
-    /// The folders that it leaves empty go with it, as they do in S3.
+    /// Deletes an object and any folders that become empty, as S3 does.
     func remove(_ key: String) throws(BucketError) {
         var path = try self.path(key)
         guard unlink(path) == 0 || errno == ENOENT else {
@@ -102,7 +102,7 @@ struct FolderBucket: Bucket {
         } while path.utf8.count > self.folder.utf8.count && rmdir(path) == 0
     }
 
-    /// No key leads out of the folder.
+    /// Returns a key's path, rejecting keys that would escape the folder.
     private func path(_ key: String) throws(BucketError) -> String {
         guard Files.isDirectory(self.folder) else {
             throw .noBucket("Here a bucket is a folder: mkdir -p \(Escape.shell(self.folder))")
@@ -118,7 +118,7 @@ struct FolderBucket: Bucket {
         return ([self.folder] + parts).joined(separator: "/")
     }
 
-    private static func doing(_ work: () throws(FileError) -> Void) throws(BucketError) {
+    private static func mappingFileErrors(_ work: () throws(FileError) -> Void) throws(BucketError) {
         do {
             try work()
         } catch {

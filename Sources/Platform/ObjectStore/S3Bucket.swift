@@ -14,15 +14,15 @@ struct S3Bucket: Bucket {
     let signer: Signer
 
     func create() throws(BucketError) {
-        // S3's first region is named by not naming it.
-        let place =
+        // us-east-1 is selected by omitting the location constraint.
+        let configuration =
             "<CreateBucketConfiguration><LocationConstraint>\(self.signer.region)"
             + "</LocationConstraint></CreateBucketConfiguration>"
         do {
-            _ = try self.ask(
+            _ = try self.send(
                 "PUT",
                 "",
-                body: self.signer.region == "us-east-1" ? [] : Array(place.utf8)
+                body: self.signer.region == "us-east-1" ? [] : Array(configuration.utf8)
             )
         } catch {
             if error.code != "S3BucketAlreadyOwnedByYou" { throw error }
@@ -31,7 +31,7 @@ struct S3Bucket: Bucket {
 
     func list(prefix: String) throws(BucketError) -> [StoredObject] {
         var listing = S3Listing(prefix: prefix, endpoint: self.endpoint.text)
-        while let query = listing.nextQuery { try listing.add(try self.ask("GET", "?" + query)) }
+        while let query = listing.nextQuery { try listing.add(try self.send("GET", "?" + query)) }
         return listing.objects
     }
 
@@ -42,7 +42,7 @@ struct S3Bucket: Bucket {
         ]
         let bytes: [UInt8]
         do {
-            bytes = try self.ask("GET", Self.path(object.key), headers)
+            bytes = try self.send("GET", Self.path(object.key), headers: headers)
         } catch {
             let isChanged = ["S3PreconditionFailed", "S3NoSuchKey"].contains(error.code)
             throw isChanged ? .overwritten : error
@@ -53,26 +53,26 @@ struct S3Bucket: Bucket {
 
     func etag(of object: StoredObject) -> String { object.version }
 
-    /// S3 checks the MD5, which is the tag of what is put in one piece.
+    /// Uploads an object; S3 verifies the MD5, which is also the ETag of a single-part upload.
     func write(_ bytes: [UInt8], to key: String) throws(BucketError) -> String {
         let headers = [
             "content-md5": Digest.checksum(of: bytes), "content-type": "application/octet-stream",
         ]
-        _ = try self.ask("PUT", Self.path(key), headers, body: bytes)
+        _ = try self.send("PUT", Self.path(key), headers: headers, body: bytes)
         return Digest.md5().adding(bytes).finish().hexadecimal
     }
 
-    func remove(_ key: String) throws(BucketError) { _ = try self.ask("DELETE", Self.path(key)) }
+    func remove(_ key: String) throws(BucketError) { _ = try self.send("DELETE", Self.path(key)) }
 
     private static func path(_ key: String) -> String {
         "/" + PercentCoding.encoded(key).replacing("%2F", with: "/")
     }
 
-    /// The body of an answer that is no error; what may pass is tried again.
-    private func ask(
+    /// Sends a request, retrying transient failures, and returns the body of a successful response.
+    private func send(
         _ method: String,
         _ target: String,
-        _ headers: [String: String] = [:],
+        headers: [String: String] = [:],
         body: [UInt8] = []
     ) throws(BucketError) -> [UInt8] {
         let root = self.endpoint.path.split(separator: "/").map { "/\($0)" }.joined()
@@ -83,26 +83,26 @@ struct S3Bucket: Bucket {
         )
         self.signer.sign(&request, headers: headers, body: body)
         let bytes = request.bytes(body: body)
-        var answer = self.exchange(bytes)
-        for tries in 1..<Self.triesMax where answer?.status ?? 500 >= 500 {
+        var response = self.exchange(bytes)
+        for tries in 1..<Self.triesMax where response?.status ?? 500 >= 500 {
             usleep(100_000 << UInt32(tries))
-            answer = self.exchange(bytes)
+            response = self.exchange(bytes)
         }
-        guard let answer else {
+        guard let response else {
             throw BucketError(
                 "Unavailable",
                 "The S3 endpoint at \(self.endpoint.text) is not responding"
             )
         }
-        if answer.status / 100 == 2 { return Array(answer.body) }
-        let error = XMLText(Array(answer.body))
+        if response.status / 100 == 2 { return Array(response.body) }
+        let error = XMLText(Array(response.body))
         let code = String(error.text("Code")?.prefix(100) ?? "Unavailable")
         if code == "NoSuchBucket" { throw .noBucket("\(self.endpoint.text) has no \(self.name)") }
         let message =
             error.text("Message") ?? "The server at \(self.endpoint.text) is not an S3 endpoint"
         throw BucketError(
             code,
-            "\(message.prefix(500)) (Service: Amazon S3; Status Code: \(answer.status); "
+            "\(message.prefix(500)) (Service: Amazon S3; Status Code: \(response.status); "
                 + "Error Code: \(code))"
         )
     }
@@ -112,7 +112,7 @@ struct S3Bucket: Bucket {
         let connection =
             try? BlockingConnection(port: port, timeoutMilliseconds: timeout, ofAnyUser: true)
         // A server may reject a request before reading all of it, and its response says why.
-        try? connection?.send(request, timeout)
+        try? connection?.send(request, timeoutMilliseconds: timeout)
         return try? connection?.receive(timeout, readsUntilClose: true)
     }
 }

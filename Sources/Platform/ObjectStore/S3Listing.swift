@@ -40,7 +40,7 @@ struct S3Listing {
         guard body.firstRange(of: "</ListBucketResult>".utf8) != nil,
             entries.count == body.ranges(of: "<Contents".utf8).count
         else { throw self.invalid("a page is cut off or malformed") }
-        let (known, isEncoded) = (self.byKey.count, page.word("EncodingType") == "url")
+        let (known, isEncoded) = (self.byKey.count, page.normalizedText("EncodingType") == "url")
         for entry in entries {
             let object = try self.object(entry, isEncoded: isEncoded)
             self.byKey[Array(object.key.utf8)] = object
@@ -57,7 +57,7 @@ struct S3Listing {
 
     private func object(_ entry: XMLText, isEncoded: Bool) throws(BucketError) -> StoredObject {
         guard var key = entry.text("Key"), !key.isEmpty,
-            let size = entry.word("Size").flatMap({ Int($0) }), 0...Self.objectBytesMax ~= size
+            let size = entry.normalizedText("Size").flatMap({ Int($0) }), 0...Self.objectBytesMax ~= size
         else { throw self.invalid("an object has no Key or no valid Size") }
         if isEncoded { key = PercentCoding.decoded(Array(key.utf8)[...]) }
         guard key.utf8.starts(with: self.prefix.utf8) else {
@@ -68,7 +68,7 @@ struct S3Listing {
     }
 
     private mutating func token(after page: XMLText) throws(BucketError) -> String? {
-        let isTruncated = page.word("IsTruncated")
+        let isTruncated = page.normalizedText("IsTruncated")
         guard isTruncated != "false" else { return nil }
         guard let token = page.text("NextContinuationToken"), !token.isEmpty else {
             guard isTruncated != nil else { return nil }
@@ -91,7 +91,7 @@ struct S3Listing {
 
 extension XMLText {
     /// The text of an element in lowercase, without the whitespace around it.
-    fileprivate func word(_ name: String) -> String? {
+    fileprivate func normalizedText(_ name: String) -> String? {
         self.text(name).map {
             $0.split(whereSeparator: \.isWhitespace).joined(separator: " ").lowercased()
         }

@@ -13,7 +13,7 @@ struct Signer {
     private let secret = Self.variable("AWS_SECRET_ACCESS_KEY") ?? "local"
     private let token = Self.variable("AWS_SESSION_TOKEN")
 
-    /// Nil also for what could not stand in a header.
+    /// Reads an environment variable; nil if it is unset or invalid in a header.
     private static func variable(_ name: String) -> String? {
         guard let value = getenv(name).map({ String(cString: $0) }), !value.isEmpty else {
             return nil
@@ -24,12 +24,12 @@ struct Signer {
     /// Adds the headers of a signature to a request whose query is sorted and encoded.
     func sign(_ request: inout HTTPRequestBuilder, headers: [String: String], body: [UInt8]) {
         let now = WallTime(seconds: UInt64(time(nil)))
-        let moment = Timestamp.label(now).dropLast(4).filter { $0 != "-" && $0 != ":" } + "Z"
-        let scope = [String(moment.prefix(8)), self.region, "s3", "aws4_request"]
+        let dateTime = TimestampFormat.label(now).dropLast(4).filter { $0 != "-" && $0 != ":" } + "Z"
+        let scope = [String(dateTime.prefix(8)), self.region, "s3", "aws4_request"]
         let content = Self.hash(body)
         var headers = headers
         headers["x-amz-content-sha256"] = content
-        headers["x-amz-date"] = String(moment)
+        headers["x-amz-date"] = String(dateTime)
         headers["x-amz-security-token"] = self.token
         for (name, value) in headers { request.setHeader(name, value) }
         headers["host"] = request.host
@@ -45,7 +45,7 @@ struct Signer {
         let digest = Self.hash(Array(canonical.joined(separator: "\n").utf8))
         let key = scope.reduce(Array("AWS4\(self.secret)".utf8)) { Digest.hmac($1, key: $0) }
         let signature = Digest.hmac(
-            "AWS4-HMAC-SHA256\n\(moment)\n\(credential)\n\(digest)",
+            "AWS4-HMAC-SHA256\n\(dateTime)\n\(credential)\n\(digest)",
             key: key
         )
         request.setHeader(

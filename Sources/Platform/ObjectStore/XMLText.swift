@@ -9,7 +9,7 @@ public struct XMLText {
     public init(_ bytes: [UInt8]) { self.bytes = bytes[...] }
     private init(part: ArraySlice<UInt8>) { self.bytes = part }
 
-    /// What the elements of a name hold.
+    /// Returns the contents of all elements with a name.
     public func all(_ name: String) -> [XMLText] {
         var found: [XMLText] = []
         var rest = self.bytes
@@ -22,7 +22,7 @@ public struct XMLText {
         return found
     }
 
-    /// The text of the first of them.
+    /// Returns the decoded text of the first element with a name.
     public func text(_ name: String) -> String? {
         guard let bytes = self.all(name).first?.bytes else { return nil }
         let parts = bytes.split(separator: UInt8(ascii: "&"), omittingEmptySubsequences: false)

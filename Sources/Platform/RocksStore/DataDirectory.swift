@@ -5,8 +5,8 @@ import PartitionStore
 enum DataDirectory {
     static func exists(_ path: String) -> Bool { access(path, F_OK) == 0 }
 
-    /// Makes a directory and those above it.
-    static func make(_ path: String) throws(StoreError) {
+    /// Creates a directory and any missing parents.
+    static func create(_ path: String) throws(StoreError) {
         var made = ""
         for part in path.split(separator: "/") {
             made += (made.isEmpty && !path.hasPrefix("/") ? "" : "/") + part
@@ -65,14 +65,14 @@ enum DataDirectory {
     }
 
     /// Bytes that this user may still write to the file system of a path, and its size.
-    static func space(_ path: String) throws(StoreError) -> (free: UInt64, size: UInt64) {
+    static func diskSpace(_ path: String) throws(StoreError) -> (free: UInt64, size: UInt64) {
         var state = statvfs()
         guard statvfs(path, &state) == 0 else { throw StoreError(errno: errno, "stat \(path)") }
         let unit = UInt64(state.f_frsize)
         return (UInt64(state.f_bavail) * unit, UInt64(state.f_blocks) * unit)
     }
 
-    /// The process that holds RocksDB's lock on a directory, if the kernel tells.
+    /// Returns the PID that holds RocksDB's lock on a directory, if the kernel reports one.
     static func lockHolder(_ path: String) -> Int32? {
         let descriptor = open(path + "/LOCK", O_RDWR | O_CLOEXEC)
         if descriptor < 0 { return nil }
@@ -86,7 +86,7 @@ enum DataDirectory {
         return lock.l_pid
     }
 
-    /// A rename is durable only once its directory is.
+    /// Syncs a file's parent directory, which makes a rename durable.
     static func syncDirectory(of path: String) throws(StoreError) {
         guard let slash = path.lastIndex(of: "/") else { return }
         let directory = String(path[..<slash])

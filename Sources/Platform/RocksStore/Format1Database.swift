@@ -31,7 +31,7 @@ public final class Format1Database {
         rocksdb_options_set_wal_recovery_mode(options, mode)
         let names = ["default", "log"].map { (name: String) in strdup(name) }
         defer { for name in names { free(name) } }
-        self.database = try attempt { failure in
+        self.database = try callRocksDB { failure in
             rocksdb_open_for_read_only_column_families(
                 options,
                 path + "/db",
@@ -93,7 +93,7 @@ public final class Format1Database {
             bytes += key.count + value.count
             rocksdb_iter_next(cursor)
         }
-        try attempt { rocksdb_iter_get_error(cursor, $0) }
+        try callRocksDB { rocksdb_iter_get_error(cursor, $0) }
         return records
     }
 }

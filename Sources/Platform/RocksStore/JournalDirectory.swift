@@ -2,33 +2,32 @@ import Glibc
 public import Journaling
 public import PartitionStore
 
-/// The segments of a node's journal as files, `000001.log` and on.
+/// Stores a node's journal segments as the files `000001.log`, `000002.log` and so on.
 ///
-/// Files are made with all their space, and those that are given up are kept for later segments: to
-/// write where something was written before spares the file system its own notes, and to delete a
-/// file while the disk is busy waits for the disk.
+/// Files are preallocated, and obsolete ones are recycled. Overwriting existing blocks avoids file
+/// system metadata updates, and deleting a file can block while the disk is busy.
 public final class JournalDirectory: SegmentFiles {
     private static let sparesMax = 16
-    /// Open files: the newest, and those that a slow reader is in.
+    /// The limit on open files, which serve the newest segment and lagging readers.
     private static let openMax = 8
     private static let pageBytes = 4_096
     private static let zeroPage = [UInt8](repeating: 0, count: JournalDirectory.pageBytes)
 
     private let path: String
-    /// Whether new files, too, must survive a power cut.
+    /// Whether creating a file must also survive a power failure.
     private let isSynced: Bool
     @exclusivity(unchecked) private var open: [(number: UInt64, descriptor: Int32)] = []
     private var spares: [String] = []
-    /// How far the newest segment was written, if this process has made it.
+    /// The end of the written data in the newest segment, if this process created it.
     @exclusivity(unchecked) private var newest: (number: UInt64, end: Int)?
-    @exclusivity(unchecked) private var space: SpaceWatch
-    private let disposal = Disposal()
+    @exclusivity(unchecked) private var space: FreeSpaceMonitor
+    private let deleter = BackgroundFileDeleter()
     @exclusivity(unchecked) public var fault = DiskFault()
 
-    /// Opens the journal in a node's data directory, or begins one.
+    /// Opens or creates the journal in a node's data directory.
     ///
-    /// With `isSynced` new files, too, survive a power cut. Writes are refused while the file
-    /// system has less than `freeBytesMin`; zero never refuses.
+    /// With `isSynced`, new files survive a power failure. Writes are rejected while less than
+    /// `freeBytesMin` is free; zero disables that check.
     public init(
         _ path: String,
         isSynced: Bool,
@@ -36,13 +35,14 @@ public final class JournalDirectory: SegmentFiles {
     ) throws(StoreError) {
         self.path = path + "/journal"
         self.isSynced = isSynced
-        self.space = SpaceWatch(path, bytesMin: freeBytesMin)
-        try DataDirectory.make(self.path)
+        self.space = FreeSpaceMonitor(path, bytesMin: freeBytesMin)
+        try DataDirectory.create(self.path)
     }
 
     deinit { self.close() }
 
-    /// After a clean stop also a power cut takes nothing.
+    /// Syncs and closes the open files, so that their data survives a power failure after a clean
+    /// stop.
     public func close() {
         for file in self.open {
             fdatasync(file.descriptor)
@@ -54,7 +54,7 @@ public final class JournalDirectory: SegmentFiles {
         self.spares = []
     }
 
-    private func name(_ number: UInt64) -> String {
+    private func filePath(_ number: UInt64) -> String {
         let digits = String(number)
         let zeros = String(repeating: "0", count: max(0, 6 - digits.count))
         return "\(self.path)/\(zeros)\(digits).log"
@@ -62,16 +62,16 @@ public final class JournalDirectory: SegmentFiles {
 
     private func descriptor(_ number: UInt64) throws(StoreError) -> Int32 {
         if let file = self.open.last(where: { $0.number == number }) { return file.descriptor }
-        let name = self.name(number)
+        let name = self.filePath(number)
         let descriptor = Glibc.open(name, O_RDWR | O_CLOEXEC)
         if descriptor < 0 { throw StoreError(errno: errno, "open \(name)") }
-        self.keep(number, descriptor)
+        self.cacheDescriptor(number, descriptor)
         return descriptor
     }
 
-    private func keep(_ number: UInt64, _ descriptor: Int32) {
+    private func cacheDescriptor(_ number: UInt64, _ descriptor: Int32) {
         if self.open.count >= Self.openMax {
-            // Never the newest: it is written to all the time.
+            // Evict the oldest segment, never the newest, which is being appended to.
             let oldest = self.open.indices.min { self.open[$0].number < self.open[$1].number } ?? 0
             Glibc.close(self.open.remove(at: oldest).descriptor)
         }
@@ -87,7 +87,7 @@ public final class JournalDirectory: SegmentFiles {
                 numbers.append(number)
             } else {
                 // A spare file of a former process.
-                self.disposal.unlink("\(self.path)/\(name)")
+                self.deleter.unlink("\(self.path)/\(name)")
             }
         }
         return numbers
@@ -95,8 +95,8 @@ public final class JournalDirectory: SegmentFiles {
 
     public func create(_ number: UInt64, bytes: Int) throws(StoreError) {
         try self.space.require(bytes)
-        self.forget(number)
-        let name = self.name(number)
+        self.closeDescriptor(number)
+        let name = self.filePath(number)
         if let spare = self.spares.popLast(), rename(spare, name) != 0 {
             let code = errno
             // The retry reuses the file. Forgetting it would leave it on disk until a restart.
@@ -113,7 +113,7 @@ public final class JournalDirectory: SegmentFiles {
             unlink(name)
             throw StoreError(errno: status, "allocate space in \(name)")
         }
-        self.keep(number, descriptor)
+        self.cacheDescriptor(number, descriptor)
         self.newest = (number, 0)
         if self.isSynced { try DataDirectory.syncDirectory(of: name) }
     }
@@ -123,11 +123,11 @@ public final class JournalDirectory: SegmentFiles {
         at offset: Int,
         _ bytes: UnsafeRawBufferPointer
     ) throws(StoreError) {
-        if self.fault != DiskFault() { try self.fault.apply(toWriteOf: self.name(number)) }
+        if self.fault != DiskFault() { try self.fault.apply(toWriteOf: self.filePath(number)) }
         try self.space.admit(bytes.count)
         let end = offset + bytes.count
         guard let newest, newest.number == number, end > newest.end else {
-            return try self.put(number, at: offset, bytes)
+            return try self.writeFully(number, at: offset, bytes)
         }
         // The kernel reads a page before it writes a part of it, which can take tenths of a second
         // on a busy disk. The first write to a page therefore fills it with zeros to its end.
@@ -137,9 +137,9 @@ public final class JournalDirectory: SegmentFiles {
             let zeros = UnsafeRawBufferPointer(start: page.baseAddress, count: padded - end)
             let written = Self.writeBoth(bytes, zeros, to: descriptor, at: offset)
             if written == padded - offset { return }
-            // After a short or failed write, `put` completes it or reports the error.
-            try self.put(number, at: offset, bytes)
-            try self.put(number, at: end, zeros)
+            // After a short or failed write, `writeFully` completes it or reports the error.
+            try self.writeFully(number, at: offset, bytes)
+            try self.writeFully(number, at: end, zeros)
         }
         self.newest = (number, padded)
     }
@@ -158,7 +158,7 @@ public final class JournalDirectory: SegmentFiles {
         }
     }
 
-    private func put(_ number: UInt64, at offset: Int, _ bytes: UnsafeRawBufferPointer)
+    private func writeFully(_ number: UInt64, at offset: Int, _ bytes: UnsafeRawBufferPointer)
         throws(StoreError)
     {
         let descriptor = try self.descriptor(number)
@@ -172,7 +172,7 @@ public final class JournalDirectory: SegmentFiles {
             )
             if count < 0 {
                 if errno == EINTR { continue }
-                throw StoreError(errno: errno, "write to \(self.name(number))")
+                throw StoreError(errno: errno, "write to \(self.filePath(number))")
             }
             written += count
         }
@@ -198,7 +198,7 @@ public final class JournalDirectory: SegmentFiles {
 
     public func sync(_ number: UInt64) throws(StoreError) {
         if fdatasync(try self.descriptor(number)) != 0 {
-            throw StoreError(errno: errno, "sync \(self.name(number))")
+            throw StoreError(errno: errno, "sync \(self.filePath(number))")
         }
     }
 
@@ -206,7 +206,7 @@ public final class JournalDirectory: SegmentFiles {
         let descriptor = try self.descriptor(number)
         var state = stat()
         guard fstat(descriptor, &state) == 0 else {
-            throw StoreError(errno: errno, "stat \(self.name(number))")
+            throw StoreError(errno: errno, "stat \(self.filePath(number))")
         }
         let wanted = min(count, max(0, Int(state.st_size) - offset))
         var failure: Int32 = 0
@@ -224,27 +224,27 @@ public final class JournalDirectory: SegmentFiles {
                 filled += count
             }
         }
-        if failure != 0 { throw StoreError(errno: failure, "read \(self.name(number))") }
+        if failure != 0 { throw StoreError(errno: failure, "read \(self.filePath(number))") }
         return bytes
     }
 
     public func remove(_ number: UInt64) {
-        let name = self.name(number)
-        self.forget(number)
+        let name = self.filePath(number)
+        self.closeDescriptor(number)
         if self.spares.count < Self.sparesMax {
             let spare = "\(self.path)/spare-\(number)"
             if rename(name, spare) == 0 { return self.spares.append(spare) }
         }
-        self.disposal.unlink(name)
+        self.deleter.unlink(name)
     }
 
     public func trimSpares(to count: Int) {
         while self.spares.count > count {
-            self.disposal.unlink(self.spares.removeLast())
+            self.deleter.unlink(self.spares.removeLast())
         }
     }
 
-    private func forget(_ number: UInt64) {
+    private func closeDescriptor(_ number: UInt64) {
         for file in self.open where file.number == number { Glibc.close(file.descriptor) }
         self.open.removeAll { $0.number == number }
     }

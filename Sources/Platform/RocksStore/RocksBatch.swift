@@ -1,7 +1,7 @@
 import CRocksDB
 import PartitionStore
 
-/// RocksDB's batch, used again for each write.
+/// A reusable RocksDB write batch.
 final class RocksBatch {
     let pointer: OpaquePointer
 
@@ -50,8 +50,8 @@ final class RocksBatch {
         }
     }
 
-    /// Says which turn the store is of from here on.
-    func mark(_ turn: UInt64) {
+    /// Records the turn that the database reflects once this batch is written.
+    func setTurn(_ turn: UInt64) {
         self.put(.turn, withUnsafeBytes(of: turn.littleEndian) { Array($0) })
     }
 }

@@ -6,18 +6,18 @@ import Primitives
 
 /// Memory and file limits of one node's database; the defaults suit thirty nodes on a laptop.
 public struct RocksSettings: Sendable {
-    /// Blocks, indexes and filters of all tables.
+    /// The size of the cache for SST data, index and filter blocks.
     public var blockCacheBytes = 32 << 20
-    /// One memtable; RocksDB writes to one, and may flush others.
+    /// The size of one memtable; others may be flushing at the same time.
     public var memtableBytes = 16 << 20
     public var openFilesMax = 256
-    /// Commits are refused while the file system has less (and less than half of its size); zero
-    /// never refuses.
+    /// The free space below which commits are rejected, capped at half the file system; zero
+    /// disables the check.
     ///
-    /// RocksDB needs room to flush, to compact and to reopen, and fails less gracefully.
+    /// RocksDB needs room to flush, compact and reopen, and fails less gracefully.
     public var freeBytesMin = 64 << 20
 
-    /// With them all files are encrypted.
+    /// The keys that encrypt all files, or nil for no encryption.
     public var keys: Keychain?
 
     /// The size at which newly written keys go to the memtable: 64 KB by default.
@@ -28,9 +28,9 @@ public struct RocksSettings: Sendable {
 
     public init(keys: Keychain? = nil) { self.keys = keys }
 
-    /// Settings of one of many nodes on a machine: memtables differ in size by up to a quarter, so
-    /// that nodes with the same load do not all flush at the same moment and take each other's
-    /// processors.
+    /// Returns settings whose memtable size varies by up to a quarter with the node's name.
+    ///
+    /// Nodes on one machine then do not flush simultaneously and compete for CPUs.
     public static func staggered(_ node: String, keys: Keychain? = nil) -> RocksSettings {
         var settings = RocksSettings(keys: keys)
         let bits = XXHash64.hash(Array(node.utf8)) & 0xFFFF
@@ -56,8 +56,8 @@ final class RocksOptions {
         }
         rocksdb_lru_cache_options_destroy(cacheOptions)
         self.cache = cache
-        let all = try Self.options(
-            Self.database(settings) + Self.items(settings),
+        let all = try Self.makeOptions(
+            Self.databaseOptions(settings) + Self.columnFamilyOptions(settings),
             cache,
             create: create
         )
@@ -72,7 +72,7 @@ final class RocksOptions {
     }
 
     /// Options of the whole database, as RocksDB's option strings.
-    private static func database(_ settings: RocksSettings) -> [String] {
+    private static func databaseOptions(_ settings: RocksSettings) -> [String] {
         [
             "max_open_files=\(settings.openFilesMax)",
             "max_background_jobs=2",
@@ -87,11 +87,11 @@ final class RocksOptions {
             // A compaction that writes ahead of the disk makes the loop's reads wait behind it.
             "bytes_per_sync=1048576",
             "strict_bytes_per_sync=true",
-            // The system then reads ahead of a scan, or of a snapshot, while the loop goes on.
+            // Let the kernel read ahead during scans and snapshots while the event loop continues.
             "advise_random_on_open=false",
             "keep_log_file_num=2",
-            // Only what opening prints: on a full disk RocksDB's own text log fails as well, and
-            // the next line aborts the process (with assertions compiled in, as in Debian's).
+            // Log nothing after opening. On a full disk RocksDB's info log fails too, and its next
+            // line aborts builds with assertions, such as Debian's.
             "info_log_level=FATAL_LEVEL",
             "stats_dump_period_sec=0",
             "stats_persist_period_sec=0",
@@ -100,10 +100,11 @@ final class RocksOptions {
         ]
     }
 
-    /// Items are read by key, and a conditional write reads a key that often does not exist.
+    /// Returns options tuned for point reads, often of keys that do not exist.
     ///
-    /// Stall limits are far out: a stalled write would stop the loop, and with it every partition.
-    private static func items(_ settings: RocksSettings) -> [String] {
+    /// Write stall thresholds are high, because a stall would block the event loop and every
+    /// partition.
+    private static func columnFamilyOptions(_ settings: RocksSettings) -> [String] {
         let memtableBytes = settings.memtableBytes
         return [
             "compression=kNoCompression",
@@ -115,14 +116,14 @@ final class RocksOptions {
             "target_file_size_base=\(2 * memtableBytes)",
             "max_bytes_for_level_base=\(8 * memtableBytes)",
             "level_compaction_dynamic_level_bytes=true",
-            // No memtable_insert_with_hint_prefix_extractor: RocksDB 7.8 takes the place of an item
-            // for a hint at that of a range deletion, which lies in another table, and aborts.
+            // Do not set memtable_insert_with_hint_prefix_extractor: RocksDB 7.8 applies a point
+            // key's hint to the separate range deletion table and aborts.
             "memtable_whole_key_filtering=true",
             "memtable_prefix_bloom_size_ratio=0.03",
         ]
     }
 
-    private static func options(
+    private static func makeOptions(
         _ settings: [String],
         _ cache: OpaquePointer,
         create: Bool
@@ -134,7 +135,7 @@ final class RocksOptions {
             throw .io("cannot allocate RocksDB options")
         }
         do {
-            try attempt {
+            try callRocksDB {
                 rocksdb_get_options_from_string(base, settings.joined(separator: ";"), options, $0)
             }
         } catch {
@@ -150,8 +151,8 @@ final class RocksOptions {
         rocksdb_block_based_options_set_pin_l0_filter_and_index_blocks_in_cache(tables, 1)
         rocksdb_block_based_options_set_filter_policy(
             tables,
-            // With a dozen young tables, a hundredth wrong in each would read a block in vain for
-            // every tenth item that is new.
+            // With a dozen L0 files, a 1 % false positive rate each would waste a block read on
+            // every tenth new item.
             rocksdb_filterpolicy_create_bloom_full(16)
         )
         // A hash inside each block spares point reads the binary search.

@@ -3,7 +3,7 @@ public import PartitionStore
 
 extension RocksStore {
     public func scan(
-        _ space: Space,
+        _ space: StoreSpace,
         from: [UInt8],
         to: [UInt8]?,
         reverse: Bool,
@@ -17,9 +17,9 @@ extension RocksStore {
     public func openSnapshot() -> SnapshotID {
         self.snapshotsOpened += 1
         let id = SnapshotID(self.snapshotsOpened)
-        let behind = self.unwritten()
+        let dirtyRows = self.dirtyRowsAfterWriteBack()
         if let database = self.database, let view = rocksdb_create_snapshot(database.pointer) {
-            self.snapshots.append(Snapshot(id: id, view: view, behind: behind))
+            self.snapshots.append(RocksSnapshot(id: id, view: view, dirtyRows: dirtyRows))
         }
         return id
     }
@@ -32,7 +32,7 @@ extension RocksStore {
 
     public func scan(
         snapshot: SnapshotID,
-        _ space: Space,
+        _ space: StoreSpace,
         from: [UInt8],
         to: [UInt8]?,
         reverse: Bool,
@@ -50,35 +50,37 @@ extension RocksStore {
 
     // MARK: Iteration
 
-    /// What RocksDB does not take, while it has no space to flush: iterators get it beside.
-    private func unwritten() -> [RowCache.Change] {
-        try? self.writeOut()
+    /// Tries to write the dirty rows to RocksDB and returns those that remain, for iterators to
+    /// merge in.
+    ///
+    /// Rows remain only while RocksDB rejects writes, as on a full disk.
+    private func dirtyRowsAfterWriteBack() -> [RowCache.Change] {
+        try? self.writeBackIfDirty()
         return self.cache.hasChanges ? self.cache.changes : []
     }
 
     private func scan(
-        _ snapshot: Snapshot?,
-        _ space: Space,
+        _ snapshot: RocksSnapshot?,
+        _ space: StoreSpace,
         from: [UInt8],
         to: [UInt8]?,
         reverse: Bool,
         _ visit: (UnsafeRawBufferPointer, UnsafeRawBufferPointer) -> Bool
     ) throws(StoreError) {
-        let behind = snapshot?.behind ?? self.unwritten()
-        let database = try self.opened()
+        let dirtyRows = snapshot?.dirtyRows ?? self.dirtyRowsAfterWriteBack()
+        let database = try self.requireDatabase()
         let lower = [space.rawValue] + from
         let upper = to.map { [space.rawValue] + $0 } ?? [space.rawValue + 1]
         guard lower.lexicographicallyPrecedes(upper) else { return }
-        // Options of its own, since a visitor may scan as well and RocksDB keeps pointers to the
-        // bounds.
+        // Use separate options per scan: RocksDB keeps pointers to the bounds, and scans may nest.
         let options = rocksdb_readoptions_create()
         defer { rocksdb_readoptions_destroy(options) }
         if let snapshot {
             rocksdb_readoptions_set_snapshot(options, snapshot.view)
-            // A long walk over everything must not push what clients read out of the cache.
+            // A full scan must not evict the blocks that clients are reading.
             rocksdb_readoptions_set_fill_cache(options, 0)
         }
-        let overlay = behind.isEmpty ? nil : Overlay(behind, over: database, lower, upper)
+        let overlay = dirtyRows.isEmpty ? nil : DirtyRowOverlay(dirtyRows, over: database, lower, upper)
         let keys = (lower: lower, upper: upper)
         try iterate(database.pointer, options, keys, overlay, database.values, reverse: reverse) {
             self.bytesRead &+= UInt64($1.count)
@@ -87,24 +89,25 @@ extension RocksStore {
     }
 }
 
-/// A view of what was committed at some time.
-struct Snapshot {
+/// A RocksDB snapshot plus the committed rows that RocksDB did not have when it was taken.
+struct RocksSnapshot {
     let id: SnapshotID
     let view: OpaquePointer
-    let behind: [RowCache.Change]
+    let dirtyRows: [RowCache.Change]
 }
 
-/// Changes that RocksDB has not taken, laid over what it has.
-final class Overlay {
+/// Merges dirty rows over a RocksDB iterator.
+final class DirtyRowOverlay {
     private let changes = rocksdb_writebatch_wi_create(0, 1)
 
-    /// The iterator knows no bounds of its own for them.
-    init(_ behind: [RowCache.Change], over database: Database, _ lower: [UInt8], _ upper: [UInt8]) {
-        for (key, value) in behind
+    /// Keeps only the rows within the bounds, because the iterator does not apply its bounds to
+    /// them.
+    init(_ dirtyRows: [RowCache.Change], over database: RocksDatabase, _ lower: [UInt8], _ upper: [UInt8]) {
+        for (key, value) in dirtyRows
         where !key.bytes.lexicographicallyPrecedes(lower)
             && key.bytes.lexicographicallyPrecedes(upper)
         {
-            let value = value.map { database.stored($0, at: key) }
+            let value = value.map { database.encodeValue($0, at: key) }
             key.bytes.withUnsafeChars { key in
                 guard let value else {
                     rocksdb_writebatch_wi_delete(self.changes, key.baseAddress, key.count)
@@ -125,18 +128,18 @@ final class Overlay {
 
     deinit { rocksdb_writebatch_wi_destroy(self.changes) }
 
-    /// Takes the place of the other iterator.
+    /// Returns a merging iterator that takes ownership of `stored`.
     func iterator(over stored: OpaquePointer?) -> OpaquePointer? {
         rocksdb_writebatch_wi_create_iterator_with_base(self.changes, stored)
     }
 }
 
-/// Visits what a database has between two stored keys, beneath what is laid over it.
+/// Visits the records between two stored keys, with the overlay taking precedence.
 func iterate(
     _ database: OpaquePointer,
     _ options: OpaquePointer?,
     _ keys: (lower: [UInt8], upper: [UInt8]),
-    _ overlay: Overlay?,
+    _ overlay: DirtyRowOverlay?,
     _ values: SealedValues?,
     reverse: Bool,
     _ visit: (UnsafeRawBufferPointer, UnsafeRawBufferPointer) -> Bool
@@ -147,20 +150,20 @@ func iterate(
             rocksdb_readoptions_set_iterate_upper_bound(options, upper.baseAddress, upper.count)
             let stored = rocksdb_create_iterator(database, options)
             let iterator = overlay.map { $0.iterator(over: stored) } ?? stored
-            // An iterator reads what it lies over, and what is laid over that.
+            // The overlay must outlive the iterator that reads it.
             defer { withExtendedLifetime(overlay) { rocksdb_iter_destroy(iterator) } }
             if reverse {
                 rocksdb_iter_seek_to_last(iterator)
             } else {
                 rocksdb_iter_seek(iterator, lower.baseAddress, lower.count)
             }
-            try walk(iterator, values, reverse: reverse, visit)
-            try attempt { rocksdb_iter_get_error(iterator, $0) }
+            try visitEntries(iterator, values, reverse: reverse, visit)
+            try callRocksDB { rocksdb_iter_get_error(iterator, $0) }
         }
     }
 }
 
-private func walk(
+private func visitEntries(
     _ iterator: OpaquePointer?,
     _ values: SealedValues?,
     reverse: Bool,
@@ -171,17 +174,17 @@ private func walk(
         var valueLength = 0
         let keyStart = rocksdb_iter_key(iterator, &keyLength)
         let valueStart = rocksdb_iter_value(iterator, &valueLength)
-        let place = UnsafeRawBufferPointer(start: keyStart, count: keyLength)
+        let storedKey = UnsafeRawBufferPointer(start: keyStart, count: keyLength)
         let value = UnsafeRawBufferPointer(start: valueStart, count: valueLength)
         // Without the space's byte.
-        let key = UnsafeRawBufferPointer(rebasing: place[1...])
-        let goesOn =
+        let key = UnsafeRawBufferPointer(rebasing: storedKey[1...])
+        let shouldContinue =
             if let values {
-                try values.open(value, at: place).withUnsafeBytes { visit(key, $0) }
+                try values.open(value, at: storedKey).withUnsafeBytes { visit(key, $0) }
             } else {
                 visit(key, value)
             }
-        if !goesOn { return }
+        if !shouldContinue { return }
         if reverse { rocksdb_iter_prev(iterator) } else { rocksdb_iter_next(iterator) }
     }
 }

@@ -1,43 +1,48 @@
 import CRocksDB
 public import PartitionStore
 
-/// A node's items in a RocksDB database that has no log of its own: the node's journal is it.
+/// A node's item store, on RocksDB with its WAL disabled because the node's journal replaces it.
 ///
-/// Commits stay in memory until RocksDB flushes them, all keys in their order, so that a crash
-/// leaves what there was after some turn. Belongs to one thread.
+/// A write passes through four stages:
+/// 1. The pending batch, invisible to reads until ``commit(turn:)``.
+/// 2. The ``RowCache``, which absorbs repeated writes to hot keys.
+/// 3. A memtable, which receives all dirty rows and the turn number in one batch.
+/// 4. An SST file, after a flush. ``flushedTurn()`` then covers the write.
+///
+/// Memtables flush in order, so a crash leaves the exact state at the end of some turn. The journal
+/// replays the rest. The store is not thread-safe.
 public final class RocksStore: ItemStore {
     public let path: String
     public let identity: StoreIdentity
     let settings: RocksSettings
-    /// Nil when closed.
-    @exclusivity(unchecked) private(set) var database: Database?
+    /// The database, or nil after ``close()``.
+    @exclusivity(unchecked) private(set) var database: RocksDatabase?
     @exclusivity(unchecked) private var pending = PendingChanges()
     @exclusivity(unchecked) private(set) var cache = RowCache()
     /// The last turn that was committed.
     @exclusivity(unchecked) private var turn: UInt64 = 0
-    /// About how much of the tables on disk lies in ranges that were deleted.
+    /// The approximate size of the SST data covered by range deletions.
     @exclusivity(unchecked) private var deletedBytes = 0
-    /// Written since the first of them: RocksDB may have replaced as much of it by itself.
+    /// The bytes written since the first of those deletions; compactions may have replaced that
+    /// much dead data.
     private var bytesSinceDeletion = 0
     private let batch: RocksBatch
-    private let writes: OpaquePointer
+    private let writeOptions: OpaquePointer
     let pointReads: OpaquePointer
-    /// Of what is on disk, and nothing else.
+    /// Read options that skip the memtables and see only flushed data.
     private let flushedReads: OpaquePointer
-    var snapshots: [Snapshot] = []
+    var snapshots: [RocksSnapshot] = []
     var snapshotsOpened: UInt64 = 0
-    /// Of the values that were read since it was opened.
+    /// The total size of the values read since the store was opened.
     @exclusivity(unchecked) public internal(set) var bytesRead: UInt64 = 0
 
-    /// Opens a node's data directory; nobody else may have it open.
+    /// Opens a node's data directory exclusively and verifies that it belongs to `identity`.
     ///
-    /// - Parameters:
-    ///   - path: the directory; made when `create` allows.
-    ///   - identity: whose data it must be.
-    ///   - create: whether an empty or missing directory becomes a new store.
-    ///   - settings: memory and file limits; by default those of the identity's node.
-    /// - Throws: a message that says what was found and what to do: `io` for a directory that is
-    ///   foreign, newer or in use, `corrupt` for a damaged one, `noSpace`.
+    /// With `create`, an empty or missing directory becomes a new store. `settings` defaults to the
+    /// staggered settings for the identity's node.
+    ///
+    /// - Throws: `io` for a directory that is foreign, newer or in use, `corrupt` for a damaged
+    ///   one, or `noSpace`. The message includes what to do next.
     public init(
         path: String,
         identity: StoreIdentity,
@@ -45,7 +50,7 @@ public final class RocksStore: ItemStore {
         settings: RocksSettings? = nil
     ) throws(StoreError) {
         let settings = settings ?? .staggered(identity.node)
-        var record = try IdentityRecord.admit(path, identity, create: create)
+        var record = try IdentityRecord.validateOrCreate(path, identity, create: create)
         let mayCreate = record.stage == .creating
         guard let writes = rocksdb_writeoptions_create(), let reads = rocksdb_readoptions_create(),
             let flushed = rocksdb_readoptions_create()
@@ -56,10 +61,10 @@ public final class RocksStore: ItemStore {
         self.path = path
         self.identity = identity
         self.settings = settings
-        self.writes = writes
+        self.writeOptions = writes
         self.pointReads = reads
         self.flushedReads = flushed
-        self.database = try Database(path, settings, create: mayCreate)
+        self.database = try RocksDatabase(path, settings, create: mayCreate)
         record.stage = .ready
         if mayCreate { try record.write(path) }
     }
@@ -69,42 +74,42 @@ public final class RocksStore: ItemStore {
 
     deinit {
         self.close()
-        rocksdb_writeoptions_destroy(self.writes)
+        rocksdb_writeoptions_destroy(self.writeOptions)
         rocksdb_readoptions_destroy(self.pointReads)
         rocksdb_readoptions_destroy(self.flushedReads)
     }
 
-    /// Closes the database, which writes to disk what is in memory; later calls throw.
+    /// Flushes and closes the database; later calls throw.
     public func close() {
-        // What cannot be written is in the journal.
-        try? self.writeOut()
+        // If the write fails, the journal still has the data.
+        try? self.writeBackIfDirty()
         self.cache.evictClean()
         self.releaseSnapshots()
         self.database = nil
     }
 
-    func opened() throws(StoreError) -> Database {
+    func requireDatabase() throws(StoreError) -> RocksDatabase {
         guard let database = self.database else { throw .io("the store is closed") }
         return database
     }
 
     // MARK: Reading
 
-    public func get(_ space: Space, _ key: [UInt8]) throws(StoreError) -> [UInt8]? {
-        let value = try self.latest(space, key)
+    public func get(_ space: StoreSpace, _ key: [UInt8]) throws(StoreError) -> [UInt8]? {
+        let value = try self.readThroughCache(space, key)
         self.bytesRead &+= UInt64(value?.count ?? 0)
         return value
     }
 
-    private func latest(_ space: Space, _ key: [UInt8]) throws(StoreError) -> [UInt8]? {
+    private func readThroughCache(_ space: StoreSpace, _ key: [UInt8]) throws(StoreError) -> [UInt8]? {
         if let value = self.cache.value(space, key) { return value }
-        let database = try self.opened()
+        let database = try self.requireDatabase()
         let stored = StoredKey(space, key)
         guard var value = try stored.value(in: database.pointer, self.pointReads) else {
             return nil
         }
         if let values = database.values { value = try values.open(value, at: stored) }
-        self.cache.keep(space, key, as: stored, value)
+        self.cache.insertClean(space, key, as: stored, value)
         return value
     }
 
@@ -112,25 +117,26 @@ public final class RocksStore: ItemStore {
 
     public var pendingBytes: Int { self.pending.byteCount }
 
-    public func put(_ space: Space, _ key: consuming [UInt8], _ value: consuming [UInt8]) {
+    public func put(_ space: StoreSpace, _ key: consuming [UInt8], _ value: consuming [UInt8]) {
         self.pending.set(space, key, value)
     }
 
-    public func delete(_ space: Space, _ key: [UInt8]) { self.pending.set(space, key, nil) }
+    public func delete(_ space: StoreSpace, _ key: [UInt8]) { self.pending.set(space, key, nil) }
 
-    public func deleteRange(_ space: Space, from: [UInt8], to: [UInt8]) {
+    public func deleteRange(_ space: StoreSpace, from: [UInt8], to: [UInt8]) {
         self.pending.deleteRange(space, from, to)
     }
 
-    /// Makes the pending batch visible; it is on disk once ``flushedTurn()`` says so.
+    /// Makes the pending batch visible to reads; it is on disk once ``flushedTurn()`` reaches
+    /// `turn`.
     ///
-    /// It fails while RocksDB cannot flush, for want of space say, and keeps what it was given.
-    /// The caller may call ``resume()`` and try again.
+    /// A commit can fail while RocksDB cannot flush, as on a full disk. No change is lost, and the
+    /// caller may call ``resume()`` and retry.
     public func commit(turn: UInt64) throws(StoreError) {
         if self.deletedBytes > 0 { self.bytesSinceDeletion += self.pending.byteCount }
         if self.pending.hasRanges {
-            try self.writeOut()
-            try self.writePending(of: turn)
+            try self.writeBackIfDirty()
+            try self.writePending(turn: turn)
             self.cache.evictClean()
         } else {
             for case .set(let space, let key, let value) in self.pending.changes {
@@ -140,17 +146,18 @@ public final class RocksStore: ItemStore {
         self.turn = turn
         self.pending.clear()
         if self.cache.isFull {
-            try self.writeOut()
+            try self.writeBackIfDirty()
         } else if self.cache.coldBytes > self.settings.batchBytes {
             // While the cache has room, a failure only postpones the write until the next batch.
             self.cache.coldBytes = 0
-            try? self.writeOut()
+            try? self.writeBackIfDirty()
         }
     }
 
-    /// Ranges concern keys that only RocksDB knows: the batch goes there as it is.
-    private func writePending(of turn: UInt64) throws(StoreError) {
-        let database = try self.opened()
+    /// Writes the pending batch directly to RocksDB, because the row cache cannot hold range
+    /// deletions.
+    private func writePending(turn: UInt64) throws(StoreError) {
+        let database = try self.requireDatabase()
         self.batch.clear()
         for change in self.pending.changes {
             switch change {
@@ -159,40 +166,40 @@ public final class RocksStore: ItemStore {
             case .deleteRange(let from, let to): self.batch.deleteRange(from, to)
             }
         }
-        try self.write(of: turn)
+        try self.writeBatch(turn: turn)
         for case .deleteRange(let from, let to) in self.pending.changes {
             self.deletedBytes += database.diskBytes(from: from, to: to)
         }
     }
 
-    /// Gives RocksDB what was committed.
-    func writeOut() throws(StoreError) {
-        if self.cache.hasChanges { try self.writeBehind() }
+    /// Writes the cache's dirty rows, if any, to RocksDB.
+    func writeBackIfDirty() throws(StoreError) {
+        if self.cache.hasChanges { try self.writeBack() }
     }
 
-    private func writeBehind() throws(StoreError) {
-        let database = try self.opened()
+    private func writeBack() throws(StoreError) {
+        let database = try self.requireDatabase()
         self.batch.clear()
         for (key, value) in self.cache.changes { self.addToBatch(key, value, for: database) }
-        try self.write(of: self.turn)
+        try self.writeBatch(turn: self.turn)
         self.cache.markClean()
     }
 
-    private func addToBatch(_ key: StoredKey, _ value: [UInt8]?, for database: Database) {
+    private func addToBatch(_ key: StoredKey, _ value: [UInt8]?, for database: RocksDatabase) {
         guard let value else { return self.batch.delete(key) }
-        self.batch.put(key, database.stored(value, at: key))
+        self.batch.put(key, database.encodeValue(value, at: key))
     }
 
-    private func write(of turn: UInt64) throws(StoreError) {
-        let database = try self.opened()
-        self.batch.mark(turn)
-        try attempt { rocksdb_write(database.pointer, self.writes, self.batch.pointer, $0) }
+    private func writeBatch(turn: UInt64) throws(StoreError) {
+        let database = try self.requireDatabase()
+        self.batch.setTurn(turn)
+        try callRocksDB { rocksdb_write(database.pointer, self.writeOptions, self.batch.pointer, $0) }
     }
 
     // MARK: On disk
 
     public func flushedTurn() throws(StoreError) -> UInt64 {
-        let bytes = try StoredKey.turn.value(in: self.opened().pointer, self.flushedReads)
+        let bytes = try StoredKey.turn.value(in: self.requireDatabase().pointer, self.flushedReads)
         guard let bytes, bytes.count == 8 else { return 0 }
         return bytes.withUnsafeBytes {
             UInt64(littleEndian: $0.loadUnaligned(fromByteOffset: 0, as: UInt64.self))
@@ -201,12 +208,12 @@ public final class RocksStore: ItemStore {
 
     public func flush() throws(StoreError) { try self.flush(waits: false) }
 
-    /// Writes what is in memory to tables.
+    /// Writes the dirty rows and memtables to SST files.
     ///
-    /// Turns may have changed no item: that the store is of the last one is written all the same.
+    /// The turn number is written even if no row changed, so that ``flushedTurn()`` advances.
     public func flush(waits: Bool) throws(StoreError) {
-        if self.turn > 0 { try self.writeBehind() }
-        try self.opened().flush(waits: waits)
+        if self.turn > 0 { try self.writeBack() }
+        try self.requireDatabase().flush(waits: waits)
     }
 
     /// Makes the store accept writes again after a background I/O error, if the cause is gone.
@@ -215,13 +222,13 @@ public final class RocksStore: ItemStore {
     /// recovers from a full disk without this call.
     public func resume() { self.database?.resume() }
 
-    /// What RocksDB holds in memory, in bytes.
+    /// RocksDB's memory usage.
     public var memoryUsage: StoreMemory {
         guard let database = self.database else { return StoreMemory() }
         return StoreMemory(
-            memtables: database.measure("rocksdb.cur-size-all-mem-tables"),
+            memtables: database.intProperty("rocksdb.cur-size-all-mem-tables"),
             blockCache: rocksdb_cache_get_usage(database.options.cache),
-            tableReaders: database.measure("rocksdb.estimate-table-readers-mem")
+            tableReaders: database.intProperty("rocksdb.estimate-table-readers-mem")
         )
     }
 
@@ -234,21 +241,21 @@ public final class RocksStore: ItemStore {
         atoll_trim_memory()
     }
 
-    /// Gives the space of deleted ranges back, in the background, once they are half of all.
+    /// Starts a background compaction once range deletions cover half of the data on disk.
     ///
-    /// RocksDB does so by itself only when much is written afterwards. So many `stores` share the
-    /// file system, and may all begin at this moment.
+    /// RocksDB would otherwise reclaim that space only after many more writes. `stores` is the
+    /// number of stores that share the file system and may compact at once.
     ///
-    /// - Returns: whether it has begun.
+    /// - Returns: whether a compaction started.
     @discardableResult
     public func reclaimSpace(among stores: Int = 1) -> Bool {
         let disk = self.diskBytes
-        let living = min(disk, max(0, disk - self.deletedBytes) + self.bytesSinceDeletion)
+        let live = min(disk, max(0, disk - self.deletedBytes) + self.bytesSinceDeletion)
         guard self.deletedBytes > 0, 2 * self.deletedBytes >= disk,
-            let free = try? DataDirectory.space(self.path).free,
-            // What lives is there twice meanwhile.
-            Int(clamping: free) > stores * living + self.settings.freeBytesMin,
-            self.database?.compact() == true
+            let free = try? DataDirectory.diskSpace(self.path).free,
+            // Compaction temporarily needs a second copy of the live data.
+            Int(clamping: free) > stores * live + self.settings.freeBytesMin,
+            self.database?.beginCompaction() == true
         else { return false }
         self.deletedBytes = 0
         self.bytesSinceDeletion = 0
@@ -261,11 +268,11 @@ public final class RocksStore: ItemStore {
         rocksdb_compact_range(database.pointer, nil, 0, nil, 0)
     }
 
-    /// Bytes of tables on disk.
-    public var diskBytes: Int { self.database?.measure("rocksdb.total-sst-files-size") ?? 0 }
+    /// The total size of the SST files.
+    public var diskBytes: Int { self.database?.intProperty("rocksdb.total-sst-files-size") ?? 0 }
 }
 
-/// What a store holds in memory, in bytes.
+/// A store's memory usage in bytes.
 public struct StoreMemory: Equatable, Sendable {
     public var memtables = 0
     public var blockCache = 0

@@ -51,13 +51,13 @@ struct RowCache {
     }
 
     /// Returns nil for a key that is not cached, and `.some(nil)` for one that was deleted.
-    func value(_ space: Space, _ key: [UInt8]) -> [UInt8]?? {
+    func value(_ space: StoreSpace, _ key: [UInt8]) -> [UInt8]?? {
         guard let row = self.find(space, key, self.hash(space, key)) else { return nil }
         return .some(self.rows[row].value)
     }
 
     /// Caches the value that RocksDB returned for a key that is not cached.
-    mutating func keep(_ space: Space, _ key: [UInt8], as stored: StoredKey, _ value: [UInt8]) {
+    mutating func insertClean(_ space: StoreSpace, _ key: [UInt8], as stored: StoredKey, _ value: [UInt8]) {
         guard value.count <= Self.readBytesMax else { return }
         let bytes = Self.rowBytes + key.count + value.count
         self.add(Row(key: stored, hash: self.hash(space, key), value: value, byteCount: bytes))
@@ -66,7 +66,7 @@ struct RowCache {
     }
 
     /// Records a committed change; a nil value deletes the key.
-    mutating func set(_ space: Space, _ key: [UInt8], _ value: [UInt8]?) {
+    mutating func set(_ space: StoreSpace, _ key: [UInt8], _ value: [UInt8]?) {
         let hash = self.hash(space, key)
         let row =
             self.find(space, key, hash)
@@ -105,11 +105,11 @@ struct RowCache {
 
     // MARK: The hash table
 
-    private func hash(_ space: Space, _ key: [UInt8]) -> UInt64 {
+    private func hash(_ space: StoreSpace, _ key: [UInt8]) -> UInt64 {
         XXHash64.hash(key, seed: self.seed &+ UInt64(space.rawValue))
     }
 
-    private func find(_ space: Space, _ key: [UInt8], _ hash: UInt64) -> Int? {
+    private func find(_ space: StoreSpace, _ key: [UInt8], _ hash: UInt64) -> Int? {
         let mask = self.slots.count - 1
         var slot = Int(truncatingIfNeeded: hash) & mask
         while self.slots[slot] != Self.freeSlot {

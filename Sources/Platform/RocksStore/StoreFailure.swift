@@ -3,7 +3,7 @@ import Glibc
 import PartitionStore
 
 /// Runs a RocksDB call that reports through an error pointer, and throws what it reported.
-func attempt<Value>(
+func callRocksDB<Value>(
     _ body: (UnsafeMutablePointer<UnsafeMutablePointer<CChar>?>) -> Value
 ) throws(StoreError) -> Value {
     var message: UnsafeMutablePointer<CChar>?
@@ -15,7 +15,7 @@ func attempt<Value>(
 }
 
 extension StoreError {
-    /// Sorts RocksDB's status text, the only form in which its C interface gives a cause.
+    /// Classifies RocksDB's status text, the only form in which its C API reports a cause.
     init(rocksText text: String) {
         // Disk full, quota used up, file size limit: space that an operator can give back.
         let spaceTexts = ["No space left on device", "Disk quota exceeded", "File too large"]
@@ -28,7 +28,7 @@ extension StoreError {
         }
     }
 
-    /// What a failed system call says, with the file it was about.
+    /// Classifies a failed system call's `errno`; `action` names the operation and file.
     init(errno code: Int32, _ action: String) {
         let text = "\(action): \(errorText(code))"
         switch code {

@@ -2,23 +2,23 @@ import Journaling
 public import PartitionStore
 import Primitives
 
-/// Whose data a directory holds, so that a node never serves another node's, or a former life's,
-/// data.
+/// The owner of a data directory, checked so that a node never serves another node's or
+/// incarnation's data.
 public struct StoreIdentity: Equatable, Sendable, CustomStringConvertible {
     public var cluster: String
     public var node: String
     public var incarnation: UInt32
-    /// What the data were made with, in the host's words: lines of text, without meaning here.
-    public var charter: String
+    /// The cluster membership that the data belongs to, as text that only the host interprets.
+    public var membership: String
 
-    public init(cluster: String, node: String, incarnation: UInt32, charter: String = "") {
+    public init(cluster: String, node: String, incarnation: UInt32, membership: String = "") {
         self.cluster = cluster
         self.node = node
         self.incarnation = incarnation
-        self.charter = charter
+        self.membership = membership
     }
 
-    /// Whether both are of one life of one node.
+    /// Whether both identify the same incarnation of the same node.
     func isSameOwner(as other: StoreIdentity) -> Bool {
         self.cluster == other.cluster && self.node == other.node
             && self.incarnation == other.incarnation
@@ -33,10 +33,10 @@ public struct StoreIdentity: Equatable, Sendable, CustomStringConvertible {
         try IdentityRecord.read(path)?.identity
     }
 
-    /// Has a data directory say that it may hold what is of a format, before it does.
+    /// Raises a directory's recorded format; call this before writing data in that format.
     ///
-    /// - Returns: the format that it names now, which may be a later one.
-    public static func raise(_ path: String, to format: UInt16) throws(StoreError) -> UInt16 {
+    /// - Returns: the recorded format, which may already be newer.
+    public static func raiseFormat(of path: String, to format: UInt16) throws(StoreError) -> UInt16 {
         guard var record = try IdentityRecord.read(path) else {
             throw .io("\(path) has no file \(IdentityRecord.fileName)")
         }
@@ -46,12 +46,12 @@ public struct StoreIdentity: Equatable, Sendable, CustomStringConvertible {
         return format
     }
 
-    /// Gives a data directory that is in use the charter that has come of its own.
-    public static func note(charter: String, in path: String) throws(StoreError) {
-        guard var record = try IdentityRecord.read(path), record.identity.charter != charter else {
+    /// Replaces the membership recorded in an open data directory with its successor.
+    public static func updateMembership(_ membership: String, in path: String) throws(StoreError) {
+        guard var record = try IdentityRecord.read(path), record.identity.membership != membership else {
             return
         }
-        record.identity.charter = charter
+        record.identity.membership = membership
         try record.write(path)
     }
 }
@@ -66,17 +66,17 @@ struct IdentityRecord: Equatable {
 
     var identity: StoreIdentity
     var stage: Stage
-    /// The latest of which the directory may hold anything; it never falls.
+    /// The newest format that the directory may contain, which never decreases.
     var format = Formats.own.written
 
     static func read(_ path: String) throws(StoreError) -> IdentityRecord? {
         let file = "\(path)/\(self.fileName)"
         guard DataDirectory.exists(file) else {
-            let parts = ["db", "journal", StartNumber.fileName]
+            let parts = ["db", "journal", StartCounter.fileName]
             guard parts.contains(where: { DataDirectory.exists("\(path)/\($0)") }) else {
                 return nil
             }
-            throw .corrupt("\(path) is missing the file \(self.fileName); \(refillAdvice)")
+            throw .corrupt("\(path) is missing the file \(self.fileName); \(rebuildAdvice)")
         }
         return try self.parse(try DataDirectory.read(file), file)
     }
@@ -95,7 +95,7 @@ struct IdentityRecord: Equatable {
             stage \(self.stage.rawValue)
 
             """
-        for line in self.identity.charter.split(separator: "\n") { text += "charter \(line)\n" }
+        for line in self.identity.membership.split(separator: "\n") { text += "charter \(line)\n" }
         return Array((text + "checksum \(CRC32.checksum(Array(text.utf8)))\n").utf8)
     }
 
@@ -104,14 +104,15 @@ struct IdentityRecord: Equatable {
         let text = String(decoding: bytes, as: UTF8.self)
         let lines = text.split(separator: "\n", omittingEmptySubsequences: false)
         guard lines.first == "atoll data directory", lines.count > 1 else {
-            throw .corrupt("\(file) was not written by Atoll; \(refillAdvice)")
+            throw .corrupt("\(file) was not written by Atoll; \(rebuildAdvice)")
         }
-        // Every format ends in this line: a damaged number must not pass for another Atoll's.
+        // Every format ends with a checksum line. Verify it first, so that a corrupt format number
+        // is not mistaken for another version of Atoll.
         let summed = lines.dropLast(2)
         let checksum = value("checksum", lines[lines.count - 2])
         let sum = CRC32.checksum(Array((summed.joined(separator: "\n") + "\n").utf8))
         if let checksum, checksum != "\(sum)" {
-            throw .corrupt("\(file) is damaged; \(refillAdvice)")
+            throw .corrupt("\(file) is damaged; \(rebuildAdvice)")
         }
         // The format comes first and is read alone: the lines of another one may be different.
         let format = value("format", lines[1]).flatMap { UInt16($0) }
@@ -129,15 +130,15 @@ struct IdentityRecord: Equatable {
             let incarnation = value("incarnation", lines[4]).flatMap({ UInt32($0) }),
             let stage = value("stage", lines[5]).flatMap({ Stage(rawValue: String($0)) }),
             checksum != nil
-        else { throw .corrupt("\(file) is damaged; \(refillAdvice)") }
-        let charter = summed.dropFirst(6).map { value("charter", $0) }
-        guard !charter.contains(nil) else { throw .corrupt("\(file) is damaged; \(refillAdvice)") }
+        else { throw .corrupt("\(file) is damaged; \(rebuildAdvice)") }
+        let membership = summed.dropFirst(6).map { value("charter", $0) }
+        guard !membership.contains(nil) else { throw .corrupt("\(file) is damaged; \(rebuildAdvice)") }
         return IdentityRecord(
             identity: StoreIdentity(
                 cluster: String(cluster),
                 node: String(node),
                 incarnation: incarnation,
-                charter: charter.compactMap { $0 }.map { $0 + "\n" }.joined()
+                membership: membership.compactMap { $0 }.map { $0 + "\n" }.joined()
             ),
             stage: stage,
             format: format
@@ -150,17 +151,17 @@ struct IdentityRecord: Equatable {
 }
 
 extension IdentityRecord {
-    /// Checks a directory before RocksDB touches it, and marks an empty one as ours.
+    /// Validates a directory's identity before RocksDB opens it, or claims an empty directory.
     ///
-    /// - Returns: what it says now; RocksDB may create its database while that is `creating`.
-    static func admit(
+    /// - Returns: the current record; RocksDB may create its database only in the `creating` stage.
+    static func validateOrCreate(
         _ path: String,
         _ identity: StoreIdentity,
         create: Bool
     ) throws(StoreError) -> IdentityRecord {
         precondition(!identity.cluster.contains("\n") && !identity.node.contains("\n"))
         guard let found = try self.read(path) else {
-            // Of a process that died while it made the directory.
+            // Ignore the temporary file of a process that crashed while creating the directory.
             let entries = try DataDirectory.entries(path).filter { $0 != "identity.new" }
             if let first = entries.first {
                 throw .io(
@@ -171,7 +172,7 @@ extension IdentityRecord {
             guard create else {
                 throw .io("\(path) holds no data of \(identity); create it, or correct the path")
             }
-            try DataDirectory.make(path)
+            try DataDirectory.create(path)
             let record = IdentityRecord(identity: identity, stage: .creating)
             try record.write(path)
             return record
@@ -179,13 +180,13 @@ extension IdentityRecord {
         guard found.identity.isSameOwner(as: identity) else {
             throw .io(
                 "\(path) belongs to \(found.identity), and this is \(identity); "
-                    + "correct the path, or move it away: \(refillAdvice)"
+                    + "correct the path, or move it away: \(rebuildAdvice)"
             )
         }
         if found.stage == .ready && !DataDirectory.exists("\(path)/db/CURRENT") {
-            throw .corrupt("\(path) has lost its database (db/CURRENT is missing); \(refillAdvice)")
+            throw .corrupt("\(path) has lost its database (db/CURRENT is missing); \(rebuildAdvice)")
         }
-        // Its host knows that the new charter goes on from the old one.
+        // The host has checked that the new membership succeeds the recorded one.
         var record = IdentityRecord(identity: identity, stage: found.stage)
         record.format = max(record.format, found.format)
         if record != found { try record.write(path) }

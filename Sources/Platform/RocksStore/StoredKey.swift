@@ -2,12 +2,12 @@ import CRocksDB
 import Glibc
 import PartitionStore
 
-/// A key as RocksDB has it: the space's byte, then the key.
+/// A RocksDB key: the space byte followed by the key.
 struct StoredKey: Comparable {
     let bytes: [UInt8]
 
-    init(_ space: Space, _ key: [UInt8]) {
-        // Written where it stays: an array that grows to its size costs twice as much.
+    init(_ space: StoreSpace, _ key: [UInt8]) {
+        // Fill the array in place, because growing it would cost twice as much.
         self.bytes = [UInt8](unsafeUninitializedCapacity: key.count + 1) { buffer, count in
             let raw = UnsafeMutableRawBufferPointer(buffer)
             raw[0] = space.rawValue
@@ -20,17 +20,17 @@ struct StoredKey: Comparable {
 
     private init(bytes: [UInt8]) { self.bytes = bytes }
 
-    /// Where it is said which turn the store is of: no space begins like this.
+    /// The key of the last turn written; no space uses the byte 0.
     static let turn = StoredKey(bytes: [0])
 
-    /// Where an encrypted store has what makes the keys of its values its own.
+    /// The key of the salt from which an encrypted store derives its value keys.
     static let salt = StoredKey(bytes: [0, 1])
 
-    /// What a database has here, as it lies there.
+    /// Reads this key's raw value, without decrypting it.
     func value(in database: OpaquePointer, _ options: OpaquePointer?) throws(StoreError) -> [UInt8]?
     {
         let slice = try self.bytes.withUnsafeChars { (key) throws(StoreError) in
-            try attempt { rocksdb_get_pinned(database, options, key.baseAddress, key.count, $0) }
+            try callRocksDB { rocksdb_get_pinned(database, options, key.baseAddress, key.count, $0) }
         }
         guard let slice else { return nil }
         defer { rocksdb_pinnableslice_destroy(slice) }
@@ -39,7 +39,7 @@ struct StoredKey: Comparable {
         return [UInt8](UnsafeRawBufferPointer(start: bytes, count: length))
     }
 
-    static func < (one: StoredKey, other: StoredKey) -> Bool {
+    static func < (_ one: StoredKey, _ other: StoredKey) -> Bool {
         let count = min(one.bytes.count, other.bytes.count)
         let order = one.bytes.withUnsafeBytes { one in
             other.bytes.withUnsafeBytes { memcmp(one.baseAddress!, $0.baseAddress!, count) }
@@ -48,7 +48,7 @@ struct StoredKey: Comparable {
     }
 
     /// Returns whether this equals `StoredKey(space, key)`, without allocating that.
-    func matches(_ space: Space, _ key: [UInt8]) -> Bool {
+    func matches(_ space: StoreSpace, _ key: [UInt8]) -> Bool {
         guard self.bytes.count == key.count + 1, self.bytes[0] == space.rawValue else {
             return false
         }

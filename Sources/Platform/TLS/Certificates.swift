@@ -8,37 +8,37 @@ public struct Certificates: Sendable {
     var chain: String { self.folder + "/cert.pem" }
     var key: String { self.folder + "/key.pem" }
     private var authority: String { self.folder + "/ca.pem" }
-    /// For whom they were made; without it they are the user's own.
-    private var note: String { self.folder + "/names" }
+    /// The file that lists a generated certificate's names; absent for a user's own certificate.
+    private var namesFile: String { self.folder + "/names" }
 
-    /// Clients of Apple take none that lasts longer than 825.
+    /// The validity period; Apple clients reject more than 825 days.
     private static let days = 800
-    /// One that ends sooner is made anew at a start.
+    /// The remaining validity below which a start regenerates the certificate.
     private static let daysLeftMin = 30
 
-    /// Takes what the folder has, or makes it for these names: `DNS:localhost`, `IP:127.0.0.1`.
+    /// Uses the folder's certificate, or generates one for names such as `DNS:localhost`.
     ///
-    /// The authority's key signs once and is never written down: to trust it is to trust this one
+    /// The authority's key signs once and is never stored, so trusting it means trusting only this
     /// certificate.
     public init(in folder: String, for names: [String]) throws(TLSError) {
         self.folder = folder
         let wanted = names.joined(separator: ",")
-        let noted = Self.read(self.note) { file -> String in
+        let noted = Self.read(self.namesFile) { file -> String in
             var bytes = [UInt8](repeating: 0, count: 4_096)
             let count = BIO_read(file, &bytes, Int32(bytes.count))
             return String(decoding: bytes.prefix(Int(max(0, count))), as: UTF8.self)
         }
         let has = { (path: String) in access(path, F_OK) == 0 }
         if noted == nil, has(self.chain) || has(self.key) { return }
-        if noted == wanted, has(self.key), has(self.authority), self.lasts { return }
+        if noted == wanted, has(self.key), has(self.authority), self.isFarFromExpiry { return }
         mkdir(folder, 0o755)
-        // Whoever is killed in between leaves a note that fits no names.
-        try Self.write(self.note, mode: 0o644) { _ in 1 }
-        try self.make(for: wanted)
-        try Self.write(self.note, mode: 0o644) { BIO_puts($0, wanted) }
+        // Clear the names first, so that a crash here causes regeneration.
+        try Self.write(self.namesFile, mode: 0o644) { _ in 1 }
+        try self.generate(for: wanted)
+        try Self.write(self.namesFile, mode: 0o644) { BIO_puts($0, wanted) }
     }
 
-    private var lasts: Bool {
+    private var isFarFromExpiry: Bool {
         guard let certificate = Self.read(self.chain, { PEM_read_bio_X509($0, nil, nil, nil) })
         else { return false }
         defer { X509_free(certificate) }
@@ -46,14 +46,14 @@ public struct Certificates: Sendable {
         return X509_cmp_time(X509_get0_notAfter(certificate), &soon) > 0
     }
 
-    private func make(for names: String) throws(TLSError) {
+    private func generate(for names: String) throws(TLSError) {
         let (signer, key) = (atoll_new_key(), atoll_new_key())
         let (authority, server) = (X509_new(), X509_new())
         defer {
             for key in [signer, key] { EVP_PKEY_free(key) }
             for certificate in [authority, server] { X509_free(certificate) }
         }
-        // Of several clusters' authorities in one bundle a client finds each by its name.
+        // The name is unique, because a client looks up authorities in a bundle by name.
         let name = "Atoll cluster " + String(UInt32.random(in: 0 ... .max), radix: 16)
         let ofAuthority =
             ["basicConstraints": "critical,CA:TRUE,pathlen:0", "keyUsage": "critical,keyCertSign"]
@@ -77,7 +77,7 @@ public struct Certificates: Sendable {
         try Self.write(self.authority, mode: 0o644) { PEM_write_bio_X509($0, authority) }
     }
 
-    /// All of a certificate but its signature.
+    /// Sets all fields of a certificate except its signature.
     private static func fill(
         _ certificate: OpaquePointer?,
         named name: String,
@@ -114,7 +114,8 @@ public struct Certificates: Sendable {
         return take(file)
     }
 
-    /// In one step, and with its mode from the first moment; `fill` returns above zero when it has.
+    /// Writes a file atomically, creating it with `mode`; `fill` returns a positive value on
+    /// success.
     private static func write(_ path: String, mode: mode_t, _ fill: (OpaquePointer?) -> Int32)
         throws(TLSError)
     {

@@ -1,16 +1,16 @@
 public import EventLoop
 import Glibc
 
-/// The secret by which the processes of a cluster on many hosts know each other.
+/// The shared secret with which the processes of a multi-host cluster authenticate each other.
 public enum HostsKey {
-    /// Where they find it: every orchestrator can put a secret there, and children inherit it.
+    /// The environment variable with the key, which any orchestrator can set and children inherit.
     public static let variable = "ATOLL_HOSTS_KEY"
 
-    /// A book with this process's key.
-    public static func book(of hosts: [UInt16: String], listensAt address: ListenAddress = .every)
-        throws(TLSError) -> HostBook
+    /// Creates a host directory that uses this process's key.
+    public static func hostDirectory(of hosts: [UInt16: String], listensAt address: ListenAddress = .wildcard)
+        throws(TLSError) -> HostDirectory
     {
-        try HostBook(hosts: hosts, listensAt: address, key: try self.key())
+        try HostDirectory(hosts: hosts, listensAt: address, key: try self.key())
     }
 
     private static func key() throws(TLSError) -> [UInt8] {
@@ -30,8 +30,8 @@ public enum HostsKey {
     }
 }
 
-extension HostBook {
-    /// A book whose connections are TLS 1.3 under a key of 32 bytes.
+extension HostDirectory {
+    /// Creates a directory whose connections use TLS 1.3 with a 32-byte pre-shared key.
     public convenience init(hosts: [UInt16: String], listensAt address: ListenAddress, key: [UInt8])
         throws(TLSError)
     {

@@ -1,13 +1,13 @@
 public import EventLoop
 
-/// What is said on a connection: through TLS once that has begun, and as it is until then.
+/// A connection's byte stream, which is plaintext until TLS is started.
 public struct SecureStream {
     public let tcp: TCPConnection
     private var session: TLSSession?
 
     public init(_ tcp: TCPConnection) { self.tcp = tcp }
 
-    /// Before anything is read or written.
+    /// Starts TLS; call it before the first read or write.
     public mutating func beginTLS(_ context: TLSContext, dials: Bool = false) {
         self.session = TLSSession(context, dials: dials)
         guard let session = self.session else { return self.tcp.abort() }
@@ -16,9 +16,9 @@ public struct SecureStream {
 
     public var isSecure: Bool { self.session != nil }
     fileprivate var isEstablished: Bool { self.session?.isEstablished ?? false }
-    public var isMidway: Bool { self.session?.isMidway ?? false }
+    public var hasPartialInput: Bool { self.session?.hasPartialInput ?? false }
 
-    /// - Returns: false when nothing more can come.
+    /// Passes on the plaintext of received bytes; returns false if the stream has ended or failed.
     public func read(_ bytes: UnsafeRawBufferPointer, _ take: (UnsafeRawBufferPointer) -> Void)
         -> Bool
     {
@@ -43,27 +43,27 @@ public struct SecureStream {
         if !isWritten { self.tcp.abort() }
     }
 
-    /// A peer that is still sending can read what was written.
-    public func closeGently() {
-        if let session = self.session { self.tcp.append(session.appendEnd) }
-        self.tcp.closeGently()
+    /// Closes so that a peer that is still sending can read the output.
+    public func closeGracefully() {
+        if let session = self.session { self.tcp.append(session.appendCloseNotify) }
+        self.tcp.closeGracefully()
     }
 }
 
 extension EventLoop {
-    /// Begins TLS on a connection that was dialled, and has `done` hear once how that went.
+    /// Performs a client's TLS handshake and calls `done` once.
     ///
-    /// It gets nil, and the connection is closed, unless the other side proves in time what the
-    /// context asks of it. That side must not speak first.
-    public func shakeHands(
+    /// If the peer does not authenticate in time, `done` gets nil and the connection closes. The
+    /// peer must not send application data first.
+    public func performHandshake(
         on connection: TCPConnection,
         _ context: TLSContext,
-        patience: UInt64,
+        timeout: UInt64,
         done: @escaping (SecureStream?) -> Void
     ) {
         var stream = SecureStream(connection)
         stream.beginTLS(context, dials: true)
-        let timer = self.timer(afterNanoseconds: patience) { connection.abort() }
+        let timer = self.timer(afterNanoseconds: timeout) { connection.abort() }
         connection.onClose = { _ in
             timer.cancel()
             done(nil)

@@ -1,6 +1,6 @@
 import CTLS
 
-/// Why TLS cannot be had, with what OpenSSL said.
+/// A TLS setup failure, with OpenSSL's reason.
 public struct TLSError: Error, Equatable, Sendable {
     public let message: String
 
@@ -14,17 +14,17 @@ public struct TLSError: Error, Equatable, Sendable {
     }
 }
 
-/// What the sessions of one thread share: how their ends prove who they are.
+/// The authentication settings that the TLS sessions of one thread share.
 public final class TLSContext {
     let pointer: OpaquePointer
     private let sharedKey: [UInt8]
-    /// Where a record is decrypted to.
-    let room = UnsafeMutableRawBufferPointer.allocate(
+    /// The buffer into which records are decrypted.
+    let recordBuffer = UnsafeMutableRawBufferPointer.allocate(
         byteCount: TLSContext.recordBytes,
         alignment: 16
     )
 
-    /// What one record carries.
+    /// The maximum payload of a record.
     static let recordBytes = 16 << 10
 
     private init(key: [UInt8]) throws(TLSError) {
@@ -34,10 +34,10 @@ public final class TLSContext {
         atoll_tls_configure(pointer)
     }
 
-    /// Of a server, which anybody may ask: TLS 1.2 or later.
+    /// Creates a server context for TLS 1.2 or later, without client authentication.
     public convenience init(_ certificates: Certificates) throws(TLSError) {
         try self.init(key: [])
-        // Or a key with a password would wait for a terminal.
+        // Without this, a password-protected key would prompt on the terminal.
         SSL_CTX_set_default_passwd_cb(self.pointer) { _, _, _, _ in 0 }
         guard SSL_CTX_use_certificate_chain_file(self.pointer, certificates.chain) == 1 else {
             throw TLSError("use the certificate \(certificates.chain)")
@@ -47,30 +47,30 @@ public final class TLSContext {
         else { throw TLSError("use the key \(certificates.key)") }
     }
 
-    /// Of peers, which dial and are dialled, and speak only to who has the same key: TLS 1.3.
+    /// Creates a TLS 1.3 context for peers that authenticate each other with a pre-shared key.
     public convenience init(sharedKey: [UInt8]) throws(TLSError) {
         precondition(sharedKey.count == 32)
         try self.init(key: sharedKey)
         guard atoll_tls_configure_peers(self.pointer) == 1 else { throw TLSError("begin TLS 1.3") }
         SSL_CTX_set_ex_data(self.pointer, 0, Unmanaged.passUnretained(self).toOpaque())
         SSL_CTX_set_psk_server_callback(self.pointer) { ssl, _, key, room in
-            TLSContext.tellKey(of: ssl, key, room)
+            TLSContext.copySharedKey(of: ssl, to: key, capacity: room)
         }
         SSL_CTX_set_psk_client_callback(self.pointer) { ssl, _, name, nameRoom, key, room in
             OPENSSL_strlcpy(name, "atoll", Int(nameRoom))
-            return TLSContext.tellKey(of: ssl, key, room)
+            return TLSContext.copySharedKey(of: ssl, to: key, capacity: room)
         }
     }
 
     deinit {
         SSL_CTX_free(self.pointer)
-        self.room.deallocate()
+        self.recordBuffer.deallocate()
     }
 
-    private static func tellKey(
+    private static func copySharedKey(
         of ssl: OpaquePointer?,
-        _ target: UnsafeMutablePointer<UInt8>?,
-        _ room: UInt32
+        to target: UnsafeMutablePointer<UInt8>?,
+        capacity room: UInt32
     ) -> UInt32 {
         guard let context = SSL_CTX_get_ex_data(SSL_get_SSL_CTX(ssl), 0) else { return 0 }
         let key = Unmanaged<TLSContext>.fromOpaque(context).takeUnretainedValue().sharedKey
@@ -79,6 +79,6 @@ public final class TLSContext {
         return UInt32(key.count)
     }
 
-    /// Whether a connection that begins with this byte is one of TLS: no HTTP method does.
+    /// Whether a connection's first byte starts a TLS handshake; no HTTP method starts with it.
     public static func isHandshake(_ first: UInt8) -> Bool { first == 0x16 }
 }

@@ -5,14 +5,14 @@ import EventLoop
 final class TLSSession: StreamCipher {
     private let context: TLSContext
     private let ssl: OpaquePointer
-    /// What has arrived and OpenSSL has not taken; empty outside ``decrypt(_:_:)``.
+    /// The received bytes that OpenSSL has not consumed; empty outside ``decrypt(_:_:)``.
     @exclusivity(unchecked) private var input = UnsafeRawBufferPointer(start: nil, count: 0)
     @exclusivity(unchecked) private var output: [UInt8] = []
 
-    /// More room for output than this is given back: thousands of clients may be idle.
+    /// The largest output buffer that is retained, since thousands of clients may be idle.
     private static let retainedBytesMax = 4 << 10
 
-    /// The side that `dials` has output at once; nil when there is no memory for it.
+    /// Creates a session, or returns nil if out of memory; a client has output immediately.
     init?(_ context: TLSContext, dials: Bool) {
         guard let ssl = SSL_new(context.pointer) else { return nil }
         self.context = context
@@ -34,21 +34,21 @@ final class TLSSession: StreamCipher {
 
     deinit { SSL_free(self.ssl) }
 
-    /// Takes what has arrived, and hands on what it says; afterwards there may be ``hasOutput``.
+    /// Decrypts received bytes and passes on the plaintext; check ``hasOutput`` afterwards.
     ///
-    /// - Returns: false when the peer has ended the session, or broken it.
+    /// - Returns: false if the peer closed the session or violated the protocol.
     func decrypt(
         _ bytes: UnsafeRawBufferPointer,
         _ take: (UnsafeRawBufferPointer) -> Void
     ) -> Bool {
         self.input = bytes
         defer { self.input = UnsafeRawBufferPointer(start: nil, count: 0) }
-        let room = self.context.room
+        let room = self.context.recordBuffer
         repeat {
             let count = SSL_read(self.ssl, room.baseAddress, Int32(room.count))
             guard count > 0 else {
                 let wantsMore = SSL_get_error(self.ssl, count) == SSL_ERROR_WANT_READ
-                // All sessions share the thread's errors, and would take this one's for theirs.
+                // Clear the thread's error queue, which all sessions share.
                 ERR_clear_error()
                 return wantsMore
             }
@@ -57,9 +57,9 @@ final class TLSSession: StreamCipher {
         return true
     }
 
-    /// Replaces what `out` has from `start` on by its records.
+    /// Replaces the bytes of `out` from `start` with TLS records.
     ///
-    /// - Returns: false when the session takes no more; nothing of it is then left in `out`.
+    /// - Returns: false if the session accepts no more; the plaintext is removed in any case.
     func encrypt(_ out: inout [UInt8], from start: Int) -> Bool {
         let count = out.count - start
         let written = out.withUnsafeBytes {
@@ -74,13 +74,13 @@ final class TLSSession: StreamCipher {
         return true
     }
 
-    /// Each side has proved what the context asks of it.
+    /// Whether the handshake is complete.
     var isEstablished: Bool { SSL_is_init_finished(self.ssl) == 1 }
 
-    /// The handshake is not over, or a part of a record waits for its rest.
-    var isMidway: Bool { !self.isEstablished || SSL_has_pending(self.ssl) == 1 }
+    /// Whether the handshake or a received record is incomplete.
+    var hasPartialInput: Bool { !self.isEstablished || SSL_has_pending(self.ssl) == 1 }
 
-    /// The handshake or an alert has something to say.
+    /// Whether handshake or alert bytes are waiting to be sent.
     var hasOutput: Bool { !self.output.isEmpty }
 
     func appendOutput(to out: inout [UInt8]) {
@@ -88,26 +88,26 @@ final class TLSSession: StreamCipher {
         self.output.removeAll(keepingCapacity: self.output.capacity <= Self.retainedBytesMax)
     }
 
-    /// Says that nothing follows, so that the end is not taken for a cut.
-    func appendEnd(to out: inout [UInt8]) {
+    /// Appends `close_notify`, so that the peer does not mistake the close for truncation.
+    func appendCloseNotify(to out: inout [UInt8]) {
         if self.isEstablished { SSL_shutdown(self.ssl) }
         ERR_clear_error()
         self.appendOutput(to: &out)
     }
 
-    // MARK: OpenSSL's end
+    // MARK: OpenSSL BIO
 
-    /// Has OpenSSL read where bytes have arrived; its own BIOs copy them twice, and clear them.
+    /// A BIO that reads received bytes in place; OpenSSL's own BIOs copy them twice and zero them.
     nonisolated(unsafe) private static let channel: OpaquePointer? = {
         let method = BIO_meth_new(atoll_bio_kind(), "atoll")
         BIO_meth_set_ctrl(method) { _, command, _, _ in command == BIO_CTRL_FLUSH ? 1 : 0 }
         BIO_meth_set_write(method) { channel, bytes, count in
             let bytes = UnsafeRawBufferPointer(start: bytes, count: Int(count))
-            TLSSession.of(channel).output.append(contentsOf: bytes)
+            TLSSession.owner(of: channel).output.append(contentsOf: bytes)
             return count
         }
         BIO_meth_set_read(method) { channel, target, room in
-            let session = TLSSession.of(channel)
+            let session = TLSSession.owner(of: channel)
             let count = min(Int(room), session.input.count)
             let waiting = BIO_FLAGS_READ | BIO_FLAGS_SHOULD_RETRY
             guard count > 0 else {
@@ -123,7 +123,7 @@ final class TLSSession: StreamCipher {
         return method
     }()
 
-    private static func of(_ channel: OpaquePointer?) -> TLSSession {
+    private static func owner(of channel: OpaquePointer?) -> TLSSession {
         Unmanaged<TLSSession>.fromOpaque(BIO_get_data(channel)).takeUnretainedValue()
     }
 }

@@ -4,7 +4,7 @@ import Glibc
 public struct ClientEnvironment: Sendable {
     private var values: [(name: String, value: String)]
 
-    /// That of this process.
+    /// This process's environment.
     public static var current: ClientEnvironment {
         var values: [(String, String)] = []
         var next = environ
@@ -36,10 +36,11 @@ public struct ClientEnvironment: Sendable {
     /// `NAME=value`.
     public var lines: [String] { self.values.map { "\($0.name)=\($0.value)" } }
 
-    /// What any AWS SDK needs to ask a cluster, and nothing that its other services would follow.
+    /// Points any AWS SDK at a cluster, only for the services that the cluster provides.
     ///
-    /// Credentials and a region that are there stay. So does KMS: the cluster's encrypts nothing.
-    public func pointing(to address: String, region: String) -> ClientEnvironment {
+    /// Existing credentials and region are kept. KMS is not redirected, because the cluster's KMS
+    /// encrypts nothing.
+    public func settingEndpoint(_ address: String, region: String) -> ClientEnvironment {
         var result = self.setting([
             "AWS_ENDPOINT_URL_DYNAMODB": address, "AWS_ENDPOINT_URL_DYNAMODB_STREAMS": address,
             "AWS_ENDPOINT_URL_LAMBDA": address, "AWS_ENDPOINT_URL_CLOUDWATCH": address,
@@ -51,7 +52,7 @@ public struct ClientEnvironment: Sendable {
                 "AWS_ACCESS_KEY_ID": "local", "AWS_SECRET_ACCESS_KEY": "local",
             ])
         }
-        // Some SDKs read the one, some the other.
+        // SDKs differ in which of these two variables they read.
         let region = self["AWS_REGION"] ?? self["AWS_DEFAULT_REGION"] ?? region
         return result.setting([
             "AWS_REGION": region, "AWS_DEFAULT_REGION": self["AWS_DEFAULT_REGION"] ?? region,

@@ -1,19 +1,19 @@
 public import Primitives
 public import YAML
 
-/// What a topology says of the DAX cluster of a region.
+/// The topology's settings for a region's DAX cluster.
 public struct DaxSettings: Equatable, Sendable {
     public var nodeCount = 3
     /// Zero keeps items until they are evicted or written.
     public var itemLifetime: Nanoseconds = .seconds(300)
-    /// Of the answers to Query and Scan; zero keeps none.
+    /// The TTL of Query and Scan responses; zero disables their caching.
     public var pageLifetime: Nanoseconds = .seconds(300)
-    /// What the entries of one node may take.
+    /// The memory limit for one node's entries.
     public var bytesMax: UInt64 = 64_000_000
 
-    /// Of every cluster that a topology declares.
+    /// The name of every DAX cluster that a topology declares.
     public static let clusterName = "cache"
-    /// The discovery port, then one for each place that a node can have.
+    /// The discovery port plus one port for each possible node.
     public static let portsPerCluster = 1 + TopologyLimits.daxNodesMax
     static let keys = ["nodes", "item-ttl", "query-ttl", "memory"]
 
@@ -28,9 +28,9 @@ public struct DaxSettings: Equatable, Sendable {
     public static func nodeName(
         region: String,
         cluster: String = Self.clusterName,
-        place: Int
+        index: Int
     ) -> String {
-        let letter = Character(Unicode.Scalar(UInt8(ascii: "a") + UInt8(place)))
+        let letter = Character(Unicode.Scalar(UInt8(ascii: "a") + UInt8(index)))
         return Self.label(region: region, cluster: cluster) + "-\(letter)"
     }
 
@@ -45,19 +45,19 @@ public struct DaxSettings: Equatable, Sendable {
 }
 
 extension Topology {
-    /// Which run of DAX's ports is a region's, whether it has a cluster or not.
+    /// Returns the index of a region's DAX port range, whether or not it has a cluster.
     public func daxSlot(of region: Region) -> Int {
         Int(region.port) - Int(self.firstPorts.regions)
     }
 
-    /// Where a run of DAX's ports begins, which may be beyond all ports.
+    /// Returns the first port of a DAX range, which may exceed 65535.
     public func daxPort(slot: Int) -> Int {
         Int(self.firstPorts.dax) + slot * DaxSettings.portsPerCluster
     }
 }
 
-extension FileReader {
-    /// Reads the key `dax`: `on`, `off`, or a mapping whose keys go over those of `base`.
+extension YAMLConfigReader {
+    /// Reads the key `dax`: `on`, `off`, or a mapping that overrides `base`.
     public mutating func dax(_ node: YAMLNode?, over base: DaxSettings?) -> DaxSettings? {
         guard let node else { return base }
         var settings = base ?? DaxSettings()
@@ -65,7 +65,7 @@ extension FileReader {
             if node.content == .scalar("on") { return settings }
             if node.content != .scalar("off") {
                 let allowed = "on, off, or a mapping such as {nodes: 3}"
-                self.report(node.line, "dax is \(Self.kind(node)); expected \(allowed)")
+                self.report(node.line, "dax is \(Self.describe(node)); expected \(allowed)")
             }
             return nil
         }

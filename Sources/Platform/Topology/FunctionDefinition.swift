@@ -1,13 +1,13 @@
 public import JSON
 import Primitives
 
-/// What a function's name stands for, as a file of the cluster's directory tells it.
+/// The definition of a named function, read from a file in the cluster's directory.
 ///
-/// No request can set it: whoever can write there runs the cluster.
+/// No request can set it; that takes write access to the directory.
 public enum FunctionDefinition: Equatable, Sendable {
-    /// Gets each event on its standard input; `path` is where programs are looked for.
+    /// A command that receives each event on standard input; `path` is its search path.
     case command([String], directory: String, path: String)
-    /// Gets a line for each event.
+    /// A file that receives one line per event.
     case file(String)
 
     public init?(_ json: JSONValue) {
@@ -15,24 +15,24 @@ public enum FunctionDefinition: Equatable, Sendable {
             self = .file(file)
             return
         }
-        let words = json["command"]?.array?.compactMap(\.string) ?? []
-        guard !words.isEmpty, let directory = json["directory"]?.string else { return nil }
-        self = .command(words, directory: directory, path: json["path"]?.string ?? "")
+        let arguments = json["command"]?.array?.compactMap(\.string) ?? []
+        guard !arguments.isEmpty, let directory = json["directory"]?.string else { return nil }
+        self = .command(arguments, directory: directory, path: json["path"]?.string ?? "")
     }
 
     public var json: JSONValue {
         switch self {
         case .file(let file): ["file": .string(file)]
-        case .command(let words, let directory, let path):
+        case .command(let arguments, let directory, let path):
             [
-                "command": .array(words.map { .string($0) }), "directory": .string(directory),
+                "command": .array(arguments.map { .string($0) }), "directory": .string(directory),
                 "path": .string(path),
             ]
         }
     }
 
-    /// The file of a function; nil for a name that none can have.
+    /// Returns a function's file name; nil if the function's name is invalid.
     public static func fileName(of function: String) -> String? {
-        PlainName.isOne(function) ? function + ".json" : nil
+        PlainName.isValid(function) ? function + ".json" : nil
     }
 }

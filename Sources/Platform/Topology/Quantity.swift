@@ -1,9 +1,9 @@
 public import Primitives
 
-/// Why a written quantity is not one.
+/// The reason that a quantity cannot be parsed.
 public enum QuantityError: Error, Equatable, Sendable {
     case malformed
-    /// A number alone, where only a unit says what is meant.
+    /// The number needs a unit.
     case missingUnit
     case unknownUnit(String)
     /// Digits below the smallest unit, such as a tenth of a nanosecond.
@@ -42,7 +42,7 @@ public enum Quantity {
         ("MiB", 1 << 20), ("GiB", 1 << 30),
     ]
 
-    /// What may be written for each kind, for messages.
+    /// The kinds of quantity, with their accepted formats for error messages.
     public enum Form: Sendable {
         case duration, signedDuration, ratio, drift, bandwidth, size
 
@@ -92,7 +92,7 @@ public enum Quantity {
         try self.unsigned(text, self.bandwidths) / 8
     }
 
-    /// Bytes, which a number alone means too.
+    /// Parses a size in bytes; the unit is optional.
     public static func size(_ text: String) throws(QuantityError) -> UInt64 {
         try self.unsigned(text.last?.isNumber == true ? text + "B" : text, self.sizes)
     }
@@ -127,7 +127,7 @@ public enum Quantity {
         var rest = text.drop(while: \.isWhitespace)
         var (sum, scales) = (0 as UInt64, Set<UInt64>())
         repeat {
-            let (value, scale) = try self.term(&rest, units, isDuration: isDuration)
+            let (value, scale) = try self.parseTerm(&rest, units, isDuration: isDuration)
             // A repeated unit, as in 1m30m, is a typo.
             guard scales.insert(scale).inserted else { throw .malformed }
             guard value <= .max - sum else { throw .tooLarge }
@@ -153,7 +153,7 @@ public enum Quantity {
     /// Consumes a number, its unit and the spaces after them.
     ///
     /// - Returns: the value and the scale of its unit, both in the smallest unit.
-    private static func term(
+    private static func parseTerm(
         _ rest: inout Substring,
         _ units: [Unit],
         isDuration: Bool
@@ -178,7 +178,7 @@ public enum Quantity {
         let whole = parts[0].isEmpty ? 0 : try self.number(ArraySlice(parts[0]))
         let (product, overflow) = whole.multipliedReportingOverflow(by: unit.scale)
         guard !overflow else { throw .tooLarge }
-        let fraction = try self.part(ArraySlice(parts.dropFirst().joined()), of: unit.scale)
+        let fraction = try self.scaledFraction(ArraySlice(parts.dropFirst().joined()), of: unit.scale)
         guard fraction <= .max - product else { throw .tooLarge }
         return (product + fraction, unit.scale)
     }
@@ -189,7 +189,7 @@ public enum Quantity {
     }
 
     /// `0.digits` of `scale`, which must be whole.
-    private static func part(
+    private static func scaledFraction(
         _ digits: ArraySlice<UInt8>,
         of scale: UInt64
     ) throws(QuantityError) -> UInt64 {

@@ -1,7 +1,7 @@
 public import Primitives
 import YAML
 
-/// Which doors of a cluster's endpoints are closed, and what is written down of who passes.
+/// A cluster's authentication, authorization, audit and encryption settings.
 public struct SecuritySettings: Equatable, Sendable {
     public enum Signatures: String, CaseIterable, Sendable {
         case ignored, checked
@@ -15,21 +15,21 @@ public struct SecuritySettings: Equatable, Sendable {
         case off
         /// CloudTrail's management events.
         case control
-        /// Its data events too.
+        /// CloudTrail's management and data events.
         case all
     }
 
     public enum TLS: String, CaseIterable, Sendable {
         case off
-        /// Each endpoint takes `https://` and `http://`, as the service's do.
+        /// Each endpoint accepts both `https://` and `http://`, as DynamoDB does.
         case offered
         case required
     }
 
-    /// What lies behind the endpoints: nodes, caches and the supervisor.
-    public enum Inside: String, CaseIterable, Sendable {
+    /// The access policy for internal processes: nodes, caches and the supervisor.
+    public enum InternalAccess: String, CaseIterable, Sendable {
         case open
-        /// Nodes know each other by a key, and ports and files are their user's alone.
+        /// Nodes authenticate with a key, and only the cluster's user can access ports and files.
         case closed
     }
 
@@ -45,15 +45,15 @@ public struct SecuritySettings: Equatable, Sendable {
     public internal(set) var policies = Policies.ignored
     public internal(set) var audit = Audit.off
     public internal(set) var tls = TLS.off
-    public internal(set) var inside = Inside.open
+    public internal(set) var inside = InternalAccess.open
     public internal(set) var atRest = AtRest.plain
     /// How far the date of a signature may be from the gateway's clock.
     public internal(set) var clockDifference: Nanoseconds = .seconds(900)
 
-    public var isOff: Bool { !self.hasDoor && self.inside == .open && self.atRest == .plain }
+    public var isOff: Bool { !self.inspectsRequests && self.inside == .open && self.atRest == .plain }
 
-    /// Whether somebody has to look at each request to an endpoint.
-    public var hasDoor: Bool {
+    /// Whether each request to an endpoint needs a signature check, an audit or TLS handling.
+    public var inspectsRequests: Bool {
         self.signatures == .checked || self.audit != .off || self.tls != .off
     }
 
@@ -95,7 +95,7 @@ extension TopologyReader {
         }
         settings.audit = self.choice(fields["audit"], of: "audit", Settings.Audit.self) ?? .off
         settings.tls = self.choice(fields["tls"], of: "tls", Settings.TLS.self) ?? .off
-        settings.inside = self.choice(fields["inside"], of: "inside", Settings.Inside.self) ?? .open
+        settings.inside = self.choice(fields["inside"], of: "inside", Settings.InternalAccess.self) ?? .open
         settings.atRest =
             self.choice(fields["at-rest"], of: "at-rest", Settings.AtRest.self) ?? .plain
         settings.clockDifference =

@@ -1,10 +1,10 @@
 import YAML
 
 extension Topology {
-    /// Whether its nodes run elsewhere, kept by agents; then each of them has a host.
+    /// Whether agents run the nodes on other hosts, in which case every node has a host.
     public var hasHosts: Bool { self.nodes.contains { $0.host != nil } }
 
-    /// Each once, in the order of their nodes.
+    /// The distinct hosts, in the order of their nodes.
     public var hostNames: [String] { self.nodes.compactMap(\.host).distinct }
 
     /// The host of each port of its nodes and their agents; nothing on one machine.
@@ -20,9 +20,9 @@ extension Topology {
 }
 
 extension NameRule {
-    /// A name as DNS has them, or an IPv4 address.
+    /// Whether text is a DNS name or an IPv4 address.
     ///
-    /// It cannot be taken for an option, and means nothing to a shell.
+    /// Such text cannot be mistaken for an option, and has no shell metacharacters.
     static func isHost(_ text: String) -> Bool {
         let labels = text.split(separator: ".", omittingEmptySubsequences: false)
         if labels.allSatisfy({ $0.allSatisfy(\.isNumber) }) {
@@ -37,24 +37,24 @@ extension NameRule {
 }
 
 extension TopologyReader {
-    /// The host of each node by its name, its own over its region's; nothing without the key.
+    /// Reads each node's host, with node entries overriding region entries; empty without the key.
     mutating func hosts(_ node: YAMLNode?) -> [String: String] {
         guard let node, let entries = self.entries(node, of: "hosts", under: " under hosts")
         else { return [:] }
-        let faultsBefore = self.faults.count
+        let errorsBefore = self.errors.count
         let names = self.regions.map(\.nodeNames)
         let known = self.regions.map(\.name) + names.joined()
-        var told: [String: String] = [:]
+        var assigned: [String: String] = [:]
         for entry in entries {
             if !known.contains(entry.key) { self.reportUnknown(entry, under: "hosts") }
-            told[entry.key] = self.host(entry)
+            assigned[entry.key] = self.host(entry)
         }
         var hosts: [String: String] = [:]
         for (region, names) in zip(self.regions, names) {
-            for name in names { hosts[name] = told[name] ?? told[region.name] }
+            for name in names { hosts[name] = assigned[name] ?? assigned[region.name] }
         }
         let lacking = names.joined().filter { hosts[$0] == nil }
-        if let first = lacking.first, self.faults.count == faultsBefore {
+        if let first = lacking.first, self.errors.count == errorsBefore {
             let more = lacking.count > 1 ? ", nor do \(lacking.count - 1) more nodes" : ""
             self.report(
                 node.line,

@@ -25,13 +25,13 @@ extension Topology {
 
 extension TopologyReader {
     /// Applies the keys `immediate` and `any-region`, after the table settings have been read.
-    mutating func readModes(_ fields: FileFields, into topology: inout Topology) {
+    mutating func readModes(_ fields: YAMLFields, into topology: inout Topology) {
         topology.needsImmediateSupport = fields["immediate"] != nil || fields["any-region"] != nil
         topology.servesAnyRegion = self.isOn(fields, "any-region")
         topology = topology.immediate(if: self.isOn(fields, "immediate"))
     }
 
-    private mutating func isOn(_ fields: FileFields, _ key: String) -> Bool {
+    private mutating func isOn(_ fields: YAMLFields, _ key: String) -> Bool {
         self.parsed(fields[key], of: key, allowed: "true or false") { Bool($0.lowercased()) }
             ?? false
     }

@@ -15,7 +15,7 @@ extension Topology {
 
     /// Every key at every level, each once; the manual names them all.
     public static var documentedKeys: [String] {
-        let ports = PortsDraft.defaults(regionCount: 1, nodeCount: 1).runs.map(\.key)
+        let ports = PortsDraft.defaults(regionCount: 1, nodeCount: 1).ranges.map(\.key)
         let nested = TopologyReader.regionKeys + TopologyReader.networkKeys + DaxSettings.keys
         let all =
             Self.keys + nested + TopologyReader.replicationKeys + TopologyReader.clockKeys + ports
@@ -26,9 +26,9 @@ extension Topology {
     /// Reads a topology from the bytes of a YAML file.
     ///
     /// `path` is for messages. A file that does not name its cluster gets `defaultName`, or else
-    /// the name of the file.
+    /// the file's name.
     ///
-    /// - Throws: every fault of the file at once.
+    /// - Throws: all of the file's errors together.
     public init(
         yaml bytes: [UInt8],
         path: String,
@@ -38,8 +38,8 @@ extension Topology {
         do throws(YAMLError) {
             root = try YAMLParser.document(in: bytes)
         } catch {
-            throw TopologyError(faults: [
-                TopologyFault(
+            throw TopologyError(diagnostics: [
+                TopologyDiagnostic(
                     path: path,
                     line: error.line,
                     column: error.column,
@@ -52,13 +52,13 @@ extension Topology {
             defaultName: defaultName ?? Self.defaultName(path: path)
         )
         let topology = reader.topology(root ?? YAMLNode(line: 1, content: .mapping([])))
-        guard let topology, reader.faults.isEmpty else {
-            throw TopologyError(faults: reader.sortedFaults)
+        guard let topology, reader.errors.isEmpty else {
+            throw TopologyError(diagnostics: reader.sortedErrors)
         }
         self = topology
     }
 
-    /// The cluster's name that a file has when it does not say one: the file's, without its ending.
+    /// Returns the default cluster name: the file's name without its extension.
     static func defaultName(path: String) -> String {
         var name = path.split(separator: "/").last.map(String.init) ?? ""
         for ending in [".yaml", ".yml"] where name.hasSuffix(ending) {
@@ -68,20 +68,20 @@ extension Topology {
     }
 }
 
-extension FileReader {
+extension YAMLConfigReader {
     /// Reads the key `time`.
     public mutating func timeScale(_ node: YAMLNode?) -> TimeScale? {
         self.parsed(node, of: "time", allowed: TimeScale.allowed) { TimeScale($0) }
     }
 
-    /// In the order of the file, with a last word when there were more than are kept.
-    public var sortedFaults: [TopologyFault] {
-        var sorted = self.faults.enumerated().sorted {
+    /// The errors in file order, with a final note if some were dropped.
+    public var sortedErrors: [TopologyDiagnostic] {
+        var sorted = self.errors.enumerated().sorted {
             ($0.element.line ?? 0, $0.offset) < ($1.element.line ?? 0, $1.offset)
         }.map(\.element)
-        if self.isFull {
+        if self.hasMoreErrors {
             sorted.append(
-                TopologyFault(path: self.path, message: "more errors follow; fix these first")
+                TopologyDiagnostic(path: self.path, message: "more errors follow; fix these first")
             )
         }
         return sorted
@@ -89,15 +89,15 @@ extension FileReader {
 }
 
 extension TopologyReader {
-    /// The whole topology, or nil when a region is lacking; valid only without faults.
+    /// Reads the whole topology; nil if the file has errors.
     mutating func topology(_ root: YAMLNode) -> Topology? {
         guard let fields = self.fields(root, of: "the file", at: "", known: Topology.keys)
         else { return nil }
         let name = self.name(fields["name"])
         self.commonDax = self.dax(fields["dax"], over: nil)
-        let faultsBefore = self.faults.count
+        let errorsBefore = self.errors.count
         self.regions = self.regions(fields["regions"], line: root.line)
-        self.hasAllRegions = self.faults.count == faultsBefore
+        self.hasAllRegions = self.errors.count == errorsBefore
         let factor = self.replicationFactor(fields["replication-factor"])
         let partitions = self.integer(
             fields["partitions-per-table"],
@@ -105,8 +105,8 @@ extension TopologyReader {
             in: 1...TopologyLimits.partitionsPerTableMax
         )
         let durability = self.durability(fields["durability"])
-        let stamps = self.choice(fields["stamps"], of: "stamps", StampKind.self)
-        self.network(fields["network"])
+        let timestamps = self.choice(fields["stamps"], of: "stamps", TimestampKind.self)
+        self.readNetwork(fields["network"])
         let clocks = self.clocks(fields["clocks"])
         let names = self.hasAllRegions ? self.regions.map(\.name) : nil
         let routing = self.routing(fields["global-endpoint"], over: nil, regions: names)
@@ -118,7 +118,7 @@ extension TopologyReader {
             hasHosts: !hosts.isEmpty
         )
         let defaultRegion = self.defaultRegion(fields["default-region"])
-        guard self.faults.isEmpty else { return nil }
+        guard self.errors.isEmpty else { return nil }
         var topology = Topology(
             name: name,
             path: self.path,
@@ -126,9 +126,9 @@ extension TopologyReader {
             nodes: [],
             replicationFactor: factor,
             partitionsPerTable: partitions ?? 4,
-            // One host may lose its power while the others go on, and hold it to its promises.
+            // One host can lose power while the others keep relying on its acknowledgements.
             durability: durability ?? (hosts.isEmpty ? .process : .disk),
-            stamps: stamps ?? .hybrid,
+            timestamps: timestamps ?? .hybrid,
             defaultRegion: defaultRegion,
             gatewayPort: UInt16(ports.first("gateway")),
             controlPort: UInt16(ports.first("control")),
@@ -144,8 +144,8 @@ extension TopologyReader {
         topology.tables = self.tables(fields)
         self.readModes(fields, into: &topology)
         topology.replication = self.replication(fields["replication"])
-        guard self.faults.isEmpty else { return nil }
-        topology.number(self.regions, ports: ports, clocks: clocks, hosts: hosts)
+        guard self.errors.isEmpty else { return nil }
+        topology.assignIDsAndPorts(self.regions, ports: ports, clocks: clocks, hosts: hosts)
         return topology
     }
 
@@ -155,7 +155,7 @@ extension TopologyReader {
             "lower-case letters, digits and hyphens, beginning with a letter, at most \(max) bytes"
         guard let node else {
             let name = self.defaultName
-            if !NameRule.isName(name, bytesMax: max) {
+            if !NameRule.isValidName(name, bytesMax: max) {
                 self.report(
                     1,
                     "the file name \(Self.quoted(name)) is not a valid cluster name; set 'name:' "
@@ -165,7 +165,7 @@ extension TopologyReader {
             return name
         }
         guard let text = self.text(node, of: "name", allowed: allowed) else { return "" }
-        if !NameRule.isName(text, bytesMax: max) {
+        if !NameRule.isValidName(text, bytesMax: max) {
             self.report(node.line, "name is \(Self.quoted(text)); expected \(allowed)")
         }
         return text
@@ -182,10 +182,10 @@ extension TopologyReader {
         guard let node, let text = self.text(node, of: "default-region", allowed: allowed) else {
             return RegionID(0)
         }
-        let place = self.regions.firstIndex { $0.name == text }
-        guard let rank = place, rank <= Int(UInt8.max) else {
+        let index = self.regions.firstIndex { $0.name == text }
+        guard let rank = index, rank <= Int(UInt8.max) else {
             guard self.hasAllRegions else { return RegionID(0) }
-            let hint = self.regionClause(for: text)
+            let hint = self.regionSuggestion(for: text)
             self.report(
                 node.line,
                 "default-region is \(Self.quoted(text)); expected \(allowed)\(hint)"
@@ -198,7 +198,7 @@ extension TopologyReader {
 
 extension Topology {
     /// Gives regions their ranks, nodes their ids, and both their ports, in the order of the file.
-    fileprivate mutating func number(
+    fileprivate mutating func assignIDsAndPorts(
         _ drafts: [RegionDraft],
         ports: PortsDraft,
         clocks: [String: ClockSettings],
@@ -241,7 +241,7 @@ extension Topology {
 }
 
 extension TopologyReader {
-    fileprivate mutating func tables(_ fields: FileFields) -> TableTopology {
+    fileprivate mutating func tables(_ fields: YAMLFields) -> TableTopology {
         var tables = TableTopology()
         let delay = self.duration(
             fields["control-plane-delay"],
@@ -249,7 +249,7 @@ extension TopologyReader {
             max: TopologyLimits.controlPlaneDelayMax
         )
         let periods = TopologyLimits.expiryPeriods
-        tables.named[.expiry] = self.duration(fields, "ttl-sweep", in: periods, "100ms to 86400s")
+        tables.timeoutOverrides[.expiry] = self.duration(fields, "ttl-sweep", in: periods, "100ms to 86400s")
         let bytes = self.size(
             fields,
             "item-collection-limit",
@@ -275,17 +275,17 @@ extension TopologyReader {
         return tables
     }
 
-    mutating func size(_ fields: FileFields, _ key: String, in range: ClosedRange<UInt64>)
+    mutating func size(_ fields: YAMLFields, _ key: String, in range: ClosedRange<UInt64>)
         -> UInt64?
     {
         let text = "\(range.lowerBound) to \(range.upperBound) bytes"
         return self.quantity(fields[key], of: key, .size, in: range, text: text, Quantity.size)
     }
 
-    private mutating func readStreams(_ fields: FileFields, _ tables: inout TableTopology) {
+    private mutating func readStreams(_ fields: YAMLFields, _ tables: inout TableTopology) {
         let (times, text) = (TopologyLimits.streamTimes, "100ms to 604800s")
-        tables.named[.shardAge] = self.duration(fields, "shard-age", in: times, text)
-        tables.named[.streamRetention] = self.duration(fields, "stream-retention", in: times, text)
+        tables.timeoutOverrides[.shardAge] = self.duration(fields, "shard-age", in: times, text)
+        tables.timeoutOverrides[.streamRetention] = self.duration(fields, "stream-retention", in: times, text)
         let bytes = self.size(fields, "stream-limit", in: TopologyLimits.streamBytes)
         if let bytes { tables.streamBytesMax = bytes }
         tables.kinesisPort = self.localPort(fields["kinesis"], of: "kinesis")

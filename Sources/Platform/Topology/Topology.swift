@@ -2,7 +2,7 @@ public import DNSFailover
 public import Placement
 public import Primitives
 
-/// When an acknowledged write survives: the loss of the process, or the loss of power.
+/// The failure that an acknowledged write survives: a process crash or a power loss.
 public enum Durability: String, CaseIterable, Sendable {
     /// Survives `kill -9`: written to the log, left to the kernel to bring to the disk.
     case process
@@ -10,17 +10,17 @@ public enum Durability: String, CaseIterable, Sendable {
     case disk
 }
 
-/// What last-writer-wins compares between regions.
-public enum StampKind: String, CaseIterable, Sendable {
+/// The kind of timestamp that last-writer-wins compares between regions.
+public enum TimestampKind: String, CaseIterable, Sendable {
     /// Hybrid logical clocks: a write that follows another one causally always wins over it.
     case hybrid
     /// Raw wall clocks, so that skew can be shown to lose newer writes.
     case wall
 }
 
-/// Which replica answers an eventually consistent read.
+/// The replica that serves an eventually consistent read.
 public enum EventualReads: String, CaseIterable, Sendable {
-    /// The asked node's, or any other's, however far behind it is: what the service promises.
+    /// Any replica, however far behind it is, which is all that DynamoDB guarantees.
     case any
     /// The leader's, as for strongly consistent reads: a client sees its own writes.
     case leader
@@ -41,11 +41,10 @@ public struct ClockSettings: Hashable, Sendable {
     public static let exact = ClockSettings()
 }
 
-/// A whole cluster as its file describes it: regions, nodes, network, clocks and ports.
+/// A validated cluster description: regions, nodes, network, clocks and ports.
 ///
-/// A region's rank and a node's id are positions in the file, until ``numbered(by:)`` gives them
-/// the numbers that the cluster's data know. A value of this type is valid; what a file can get
-/// wrong is reported by the reader before one exists.
+/// Region ranks and node ids are positions in the file, until ``applying(_:)`` replaces them with
+/// those of the cluster's membership.
 public struct Topology: Equatable, Sendable {
     /// One region: nodes that replicate among themselves, reached at one endpoint.
     public struct Region: Equatable, Sendable {
@@ -55,18 +54,18 @@ public struct Topology: Equatable, Sendable {
         public var nodes: [NodeID]
         /// The gateway's port for this region alone.
         public var port: UInt16
-        /// Of its nodes, unless the file says otherwise of one.
+        /// The default clock settings of the region's nodes.
         var clock: ClockSettings
-        /// Where nodes go that are added without a word about it.
+        /// The zones for nodes that are added without an explicit zone.
         var possibleZones: [String]
         /// Nil when it has no DAX cluster.
         public var dax: DaxSettings?
 
-        /// It only keeps its rank taken.
+        /// Whether the region was removed, and only reserves its rank.
         public var isGone: Bool { self.port == 0 }
     }
 
-    /// Where the runs of ports begin.
+    /// The first port of each port range.
     struct FirstPorts: Equatable, Sendable {
         var regions: UInt16
         var clients: UInt16
@@ -82,36 +81,36 @@ public struct Topology: Equatable, Sendable {
         public var name: String
         public var region: RegionID
         public var zone: String
-        /// Where the node answers DynamoDB requests.
+        /// The port for DynamoDB requests.
         public var clientPort: UInt16
         /// Where other nodes connect.
         public var peerPort: UInt16
         public var clock: ClockSettings
         /// A name or an IPv4 address; nil where the cluster runs on one machine.
         public var host: String?
-        /// Where its agent answers, if it has a host.
+        /// The port of the node's agent, if it has a host.
         public var agentPort: UInt16
 
-        /// It only keeps its id taken.
+        /// Whether the node was removed, and only reserves its id.
         public var isGone: Bool { self.peerPort == 0 }
     }
 
     public internal(set) var name: String
     /// The file that it was read from.
     public internal(set) var path: String
-    /// By rank.
+    /// The regions, indexed by rank.
     public internal(set) var regions: [Region]
-    /// By id.
+    /// The nodes, indexed by id.
     public internal(set) var nodes: [Node]
     public internal(set) var replicationFactor: Int
     public internal(set) var partitionsPerTable: Int
     public internal(set) var durability: Durability
-    public internal(set) var stamps: StampKind
-    /// Where requests go whose signature names no region.
+    public internal(set) var timestamps: TimestampKind
+    /// The region for requests whose signature names none.
     public internal(set) var defaultRegion: RegionID
     public internal(set) var gatewayPort: UInt16
     public internal(set) var controlPort: UInt16
-    /// Of the global endpoint's proxy and its name server, whether there is one or not.
+    /// The ports of the global endpoint's proxy and name server, even if it is off.
     public internal(set) var globalPort: UInt16
     public internal(set) var dnsPort: UInt16
     var firstPorts: FirstPorts
@@ -135,7 +134,7 @@ public struct Topology: Equatable, Sendable {
     public func node(_ id: NodeID) -> Node { self.nodes[Int(id.index)] }
     public func region(_ id: RegionID) -> Region { self.regions[Int(id.rank)] }
 
-    /// Without those that are gone.
+    /// The regions that have not been removed.
     public var presentRegions: [Region] { self.regions.filter { !$0.isGone } }
     public var presentRanks: [Int] { self.presentRegions.map { Int($0.id.rank) } }
     public var presentNodes: [Node] { self.nodes.filter { !$0.isGone } }
@@ -164,14 +163,14 @@ public struct Topology: Equatable, Sendable {
     }
 
     /// Every word that ``nodes(matching:)`` knows, for messages and completion.
-    public var selectorWords: [String] {
+    public var selectorNames: [String] {
         let zones = self.regions.flatMap { region in region.zones.map { region.name + $0 } }
         return self.presentRegions.map(\.name) + self.presentNodes.map(\.name) + zones + ["all"]
     }
 
     // MARK: Network
 
-    /// What the network does between two nodes, in this direction, while nothing is broken.
+    /// Returns the settings of the directed link between two nodes, without faults.
     public func linkSettings(from source: NodeID, to target: NodeID) -> LinkSettings {
         let (source, target) = (self.node(source), self.node(target))
         guard source.region == target.region else {
@@ -180,7 +179,7 @@ public struct Topology: Equatable, Sendable {
         return source.zone == target.zone ? .instant : LinkSettings(latency: self.zoneLatency)
     }
 
-    /// What the network does between two regions, in this direction; instant within one.
+    /// Returns the settings of the directed link between two regions; instant within one.
     public func linkSettings(from source: RegionID, to target: RegionID) -> LinkSettings {
         self.regionLinks[Int(source.rank)][Int(target.rank)]
     }
@@ -209,22 +208,22 @@ public struct Topology: Equatable, Sendable {
     }
 }
 
-/// What a topology says of tables.
+/// A topology's table settings.
 public struct TableTopology: Equatable, Sendable {
     /// Whether table changes respond when complete, and reads observe their region's writes.
     public internal(set) var isImmediate = false
-    /// How long tables and indexes stay in states that pass.
+    /// How long tables and indexes stay in transitional states.
     public internal(set) var controlPlaneDelay: Nanoseconds = 0
-    /// How much faster the rules of hours and days run.
+    /// The factor by which long timeouts are accelerated.
     public internal(set) var time = TimeScale.real
-    /// The spans that the file names itself: no scale shortens them.
-    var named: [LongRule: Nanoseconds] = [:]
-    /// Bytes of the items of one partition key in tables with local indexes.
+    /// The long timeouts that the file sets explicitly, which are not scaled.
+    var timeoutOverrides: [LongTimeout: Nanoseconds] = [:]
+    /// The size limit of an item collection in tables with local indexes.
     public internal(set) var collectionBytesMax: UInt64 = 10 << 30
     public internal(set) var eventualReads: EventualReads = .any
-    /// What all streams of a node may take, in bytes.
+    /// The storage limit for all streams of a node, in bytes.
     public internal(set) var streamBytesMax: UInt64 = 256 << 20
-    /// Where a Kinesis answers on this machine, for tables that are exported to it.
+    /// The port of the local Kinesis to which tables stream changes.
     public internal(set) var kinesisPort: UInt16?
     /// The local SQS that receives the records of discarded batches.
     public internal(set) var sqsPort: UInt16?
@@ -232,33 +231,32 @@ public struct TableTopology: Equatable, Sendable {
     public internal(set) var snsPort: UInt16?
     /// The most simultaneous invocations of a function, by its name or address as written.
     public internal(set) var reservedConcurrency: [String: Int] = [:]
-    /// What the continuous backups of one table may take in a region, in bytes.
+    /// The storage limit for one table's point-in-time recovery data in a region, in bytes.
     public internal(set) var backupLimit: UInt64 = 4 << 30
-    /// Where an S3 answers on this machine; without one, buckets are folders.
+    /// The port of a local S3; without one, buckets are folders.
     public internal(set) var s3Port: UInt16?
-    /// What an incremental export must span at least.
+    /// The minimum period of an incremental export.
     public internal(set) var exportPeriod: Nanoseconds = .seconds(900)
     public internal(set) var splits = SplitLimits()
-    /// At which part of the service's limits requests are throttled; nil for never.
+    /// The fraction of DynamoDB's limits at which requests are throttled; nil disables throttling.
     public internal(set) var capacity: CapacityScale?
 
-    /// How often each partition looks for expired items: nobody wants to wait for more than a
-    /// minute.
+    /// The interval between a partition's TTL sweeps, by default at most a minute.
     public var expiryPeriod: Nanoseconds {
-        self.named[.expiry] ?? min(self.time.span(of: .expiry), .seconds(60))
+        self.timeoutOverrides[.expiry] ?? min(self.time.span(of: .expiry), .seconds(60))
     }
 
-    /// When a stream's shard gives way to the next.
-    public var shardAge: Nanoseconds { self.named[.shardAge] ?? self.time.span(of: .shardAge) }
+    /// The age at which a stream's shard rolls over.
+    public var shardAge: Nanoseconds { self.timeoutOverrides[.shardAge] ?? self.time.span(of: .shardAge) }
 
-    /// How long it is kept after that.
+    /// How long a shard is retained after it rolls over.
     public var streamRetention: Nanoseconds {
-        self.named[.streamRetention] ?? self.time.span(of: .streamRetention)
+        self.timeoutOverrides[.streamRetention] ?? self.time.span(of: .streamRetention)
     }
 }
 
 extension Topology {
-    /// The same cluster with another scale of time; nil leaves its own.
+    /// Returns this topology with another time scale; nil keeps the current one.
     public func scaled(by time: TimeScale?) -> Topology {
         var topology = self
         topology.tables.time = time ?? self.tables.time

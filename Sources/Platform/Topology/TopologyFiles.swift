@@ -2,9 +2,9 @@ import Glibc
 import UserText
 import YAML
 
-/// Where topology files are looked for.
+/// The search path for topology files.
 public struct TopologyFiles: Sendable {
-    /// Folders with topologies, the first one first.
+    /// The folders, in search order.
     public var folders: [String]
 
     /// `topologies` below `$ATOLL_HOME`, then below the current directory, then the built-in ones.
@@ -20,10 +20,9 @@ public struct TopologyFiles: Sendable {
 
     public init(folders: [String]) { self.folders = folders }
 
-    /// The path of the file that a word means: the word itself when it is a path or a file, else
-    /// the file of that name in a folder.
+    /// Resolves a path or a topology's name to a file.
     ///
-    /// - Throws: an error that lists what there is.
+    /// - Throws: an error that lists the available topologies.
     public func path(of nameOrPath: String) throws(TopologyError) -> String {
         if nameOrPath.isEmpty { throw self.unknown(nameOrPath) }
         if Self.isFolder(nameOrPath) == false { return nameOrPath }
@@ -62,7 +61,7 @@ public struct TopologyFiles: Sendable {
         let names = self.names
         let folders = self.folders.joined(separator: ", ")
         let known = names.joined(separator: ", ")
-        let hint = Suggestion.clause(for: name, among: names, otherwise: "")
+        let hint = Suggestion.suffix(for: name, among: names, otherwise: "")
         return TopologyError(
             path: "topology \(TopologyReader.quoted(name))",
             names.isEmpty
@@ -79,7 +78,7 @@ public struct TopologyFiles: Sendable {
         do { return try TextFile(path, limit: limit).bytes } catch { throw TopologyError(error) }
     }
 
-    /// Nil when there is nothing.
+    /// Whether a path is a folder; nil if it does not exist.
     private static func isFolder(_ path: String) -> Bool? {
         if BuiltInFiles.contains(path) { return false }
         var information = stat()

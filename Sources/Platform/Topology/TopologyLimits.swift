@@ -6,15 +6,16 @@ import YAML
 public enum TopologyLimits {
     // MARK: The file
 
-    /// Faults reported at once; a file with more is better begun anew.
-    public static let faultsMax = 50
+    /// The maximum number of errors reported for one file.
+    public static let errorsMax = 50
 
     // MARK: The cluster
 
     public static let regionsMax = 32
-    /// Regions that a cluster may ever have had: a rank is one byte of a stamp.
+    /// The maximum number of current and former regions, since a rank is one byte of a timestamp.
     static let ranksMax = 256
-    /// Nodes that a cluster may ever have had: each keeps a place in every table of links.
+    /// The maximum number of current and former nodes, since each keeps an entry in every link
+    /// table.
     static let nodeIDsMax = 1_024
     static let zonesPerRegionMax = 16
     public static let nodesPerRegionMax = 64
@@ -42,7 +43,7 @@ public enum TopologyLimits {
 
     // MARK: DAX
 
-    /// A primary and ten replicas, as on the service.
+    /// A primary and ten replicas, as on AWS.
     public static let daxNodesMax = 11
     static let daxLifetimeMax: Nanoseconds = .seconds(365 * 86_400)
     static let daxBytes: ClosedRange<UInt64> = 1_000_000...64_000_000_000

@@ -1,10 +1,10 @@
 import Primitives
 import YAML
 
-/// Which bytes a name may have: names become ports' labels, directories and words of commands.
+/// Validates names, which are used in port labels, directories and command-line arguments.
 enum NameRule {
     /// Lower-case letters, digits and hyphens, beginning with a letter and not ending in a hyphen.
-    static func isName(_ text: String, bytesMax: Int) -> Bool {
+    static func isValidName(_ text: String, bytesMax: Int) -> Bool {
         let bytes = Array(text.utf8)
         guard let first = bytes.first, let last = bytes.last, bytes.count <= bytesMax else {
             return false
@@ -17,7 +17,7 @@ enum NameRule {
     }
 
     /// Lower-case letters only, so that `a2` can be the second node of zone `a` and nothing else.
-    static func isZone(_ text: String) -> Bool {
+    static func isValidZone(_ text: String) -> Bool {
         !text.isEmpty && text.utf8.count <= TopologyLimits.zoneNameBytesMax
             && text.utf8.allSatisfy { $0 >= UInt8(ascii: "a") && $0 <= UInt8(ascii: "z") }
     }
@@ -35,7 +35,7 @@ struct RegionDraft {
     static let zonesDefault = ["a", "b", "c"]
     static let nodesDefault = 3
 
-    /// Nodes go to the zones in turn.
+    /// Assigns nodes to zones round-robin.
     func zone(ofNode index: Int) -> String { self.zones[index % self.zones.count] }
 
     var nodeNames: [String] { (0..<self.nodeCount).map(self.nodeName) }
@@ -60,7 +60,7 @@ extension TopologyReader {
             return []
         }
         guard case .sequence(let items) = node.content, !items.isEmpty else {
-            let found = node.content == .sequence([]) ? "an empty list" : Self.kind(node)
+            let found = node.content == .sequence([]) ? "an empty list" : Self.describe(node)
             self.report(node.line, "regions is \(found); expected \(Self.regionsForm)")
             return []
         }
@@ -136,7 +136,7 @@ extension TopologyReader {
         let max = TopologyLimits.regionNameBytesMax
         let allowed = "a name of \(Self.nameForm), at most \(max) bytes"
         return self.parsed(node, of: "a region's name", allowed: allowed) {
-            NameRule.isName($0, bytesMax: max) ? $0 : nil
+            NameRule.isValidName($0, bytesMax: max) ? $0 : nil
         }
     }
 
@@ -151,7 +151,7 @@ extension TopologyReader {
             if case .sequence(let items) = node.content {
                 found = "a list of \(items.count)"
             } else {
-                found = Self.kind(node)
+                found = Self.describe(node)
             }
             self.report(node.line, "\(name) is \(found); expected \(allowed)")
             return nil
@@ -159,7 +159,7 @@ extension TopologyReader {
         var zones: [String] = []
         for item in items {
             let text = self.parsed(item, of: "a zone of \(region)", allowed: allowed) {
-                NameRule.isZone($0) ? $0 : nil
+                NameRule.isValidZone($0) ? $0 : nil
             }
             guard let text else { continue }
             if zones.contains(text) {
@@ -178,7 +178,7 @@ extension TopologyReader {
         }
     }
 
-    /// A word of a command must mean one thing: a region or a node.
+    /// Rejects a node with the name of a region, which would be ambiguous in commands.
     private mutating func checkNames(_ regions: [RegionDraft]) {
         let names = Set(regions.map(\.name))
         for region in regions {
@@ -217,7 +217,7 @@ extension TopologyReader {
 
     // MARK: Clocks
 
-    /// Clocks by the names of regions and nodes, region settings first and node settings over them.
+    /// Reads clocks by region and node name; node settings override region settings.
     mutating func clocks(_ node: YAMLNode?) -> [String: ClockSettings] {
         guard let node, let entries = self.entries(node, of: "clocks", under: " under clocks")
         else { return [:] }

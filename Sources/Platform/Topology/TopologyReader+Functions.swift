@@ -18,7 +18,7 @@ extension TopologyReader {
         for entry in entries {
             let path = Self.localAddress(entry.key)?.path
             let isAddress = path.map { $0.count <= 1 || $0.hasPrefix("/2015-03-31/functions/") }
-            if isAddress != true, !PlainName.isOne(entry.key) {
+            if isAddress != true, !PlainName.isValid(entry.key) {
                 self.report(
                     entry.line,
                     "\(Self.quoted(entry.key)) under \(key) is not a function; expected its name, "

@@ -36,27 +36,27 @@ extension TopologyReader {
     ]
     private static let linkKeys = ["from", "to", "latency", "jitter", "loss", "bandwidth"]
 
-    /// Reads what the file says of ``network``.
-    mutating func network(_ node: YAMLNode?) {
+    /// Reads the key `network`.
+    mutating func readNetwork(_ node: YAMLNode?) {
         self.network = NetworkDraft(regionCount: self.regions.count)
-        guard let node else { return self.applyMeasured() }
+        guard let node else { return self.applyMeasuredLatencies() }
         guard let fields = self.fields(node, of: "network", known: Self.networkKeys) else { return }
         let matrix = fields["round-trip"]
         switch self.latencySource(fields["latency"], hasMatrix: matrix != nil) {
-        case .aws: self.applyMeasured(except: Self.pairs(in: matrix))
+        case .aws: self.applyMeasuredLatencies(except: Self.pairs(in: matrix))
         case .uniform(let latency): self.network.changeAll { $0.latency = latency }
         case .none: break
         case .matrix:
             let pairs = Self.pairs(in: matrix)
             for (index, from) in self.regions.enumerated() {
                 for to in self.regions[(index + 1)...] where !pairs.contains([from.name, to.name]) {
-                    self.reportLacking(from, to, line: matrix?.line)
+                    self.reportMissingRoundTrip(from: from, to: to, line: matrix?.line)
                 }
             }
         }
         if let matrix { self.applyMatrix(matrix) }
         self.network.zoneLatency = self.duration(fields["zones"], of: "zones") ?? 0
-        let common = self.quality(fields, of: "")
+        let common = self.linkOverrides(fields, of: "")
         self.network.changeAll { common.apply(to: &$0) }
         if let links = fields["links"] { self.applyLinks(links) }
     }
@@ -70,24 +70,24 @@ extension TopologyReader {
         if text == "aws" { return .aws }
         if text == "none" { return .none }
         guard text.utf8.first.map({ $0 >= 0x30 && $0 <= 0x39 }) == true else {
-            let hint = self.clause(for: text, among: ["aws", "none"], otherwise: "")
+            let hint = self.suggestionSuffix(for: text, among: ["aws", "none"], otherwise: "")
             self.report(node.line, "latency is \(Self.quoted(text)); expected \(allowed)\(hint)")
             return .none
         }
         return self.duration(node, of: "latency").map { .uniform($0) } ?? .none
     }
 
-    /// Half of each measured round trip, both ways.
+    /// Sets each direction's latency to half of the measured round trip.
     ///
-    /// A region that the data lack is a fault unless `round-trip` names all its pairs.
-    private mutating func applyMeasured(except pairs: Set<[String]> = []) {
+    /// A region without measurements is an error unless `round-trip` lists all its pairs.
+    private mutating func applyMeasuredLatencies(except pairs: Set<[String]> = []) {
         // Parsing the measurements would only delay the start of a single region.
         guard self.regions.count > 1 else { return }
         for region in self.regions where !RegionDistances.regions.contains(region.name) {
             let others = self.regions.filter { $0.name != region.name }
             guard let other = others.first(where: { !pairs.contains([region.name, $0.name]) })
             else { continue }
-            let hint = self.clause(for: region.name, among: RegionDistances.regions, otherwise: "")
+            let hint = self.suggestionSuffix(for: region.name, among: RegionDistances.regions, otherwise: "")
             self.report(
                 region.line,
                 "no round trip from '\(region.name)' to '\(other.name)' is known (latency: aws); "
@@ -97,8 +97,8 @@ extension TopologyReader {
         }
         for (source, from) in self.regions.enumerated() {
             for (target, to) in self.regions.enumerated() where source != target {
-                guard let whole = RegionDistances.roundTrip(from.name, to.name) else { continue }
-                self.network.links[source][target].latency = whole / 2
+                guard let roundTrip = RegionDistances.roundTrip(from.name, to.name) else { continue }
+                self.network.links[source][target].latency = roundTrip / 2
             }
         }
     }
@@ -114,7 +114,7 @@ extension TopologyReader {
         return pairs
     }
 
-    private mutating func reportLacking(_ from: RegionDraft, _ to: RegionDraft, line: Int?) {
+    private mutating func reportMissingRoundTrip(from: RegionDraft, to: RegionDraft, line: Int?) {
         self.report(
             line,
             "round-trip lacks \(from.name) to \(to.name); list every pair, or set 'latency' as "
@@ -123,15 +123,15 @@ extension TopologyReader {
     }
 
     private mutating func applyMatrix(_ matrix: YAMLNode) {
-        let place = " under round-trip"
-        guard let rows = self.entries(matrix, of: "round-trip", under: place) else { return }
+        let context = " under round-trip"
+        guard let rows = self.entries(matrix, of: "round-trip", under: context) else { return }
         var lines: [[Int]: Int] = [:]
         for row in rows {
-            let source = self.regionIndex(row.key, line: row.line, place: place)
-            guard let cells = self.entries(row.value, of: "'\(row.key)'\(place)", under: place)
+            let source = self.regionIndex(row.key, line: row.line, context: context)
+            guard let cells = self.entries(row.value, of: "'\(row.key)'\(context)", under: context)
             else { continue }
             for cell in cells {
-                let target = self.regionIndex(cell.key, line: cell.line, place: place)
+                let target = self.regionIndex(cell.key, line: cell.line, context: context)
                 let name = "round-trip \(row.key) to \(cell.key)"
                 let value = self.duration(cell.value, of: name, max: TopologyLimits.roundTripMax)
                 guard let source, let target else { continue }
@@ -157,18 +157,18 @@ extension TopologyReader {
         }
     }
 
-    private mutating func regionIndex(_ name: String, line: Int, place: String) -> Int? {
+    private mutating func regionIndex(_ name: String, line: Int, context: String) -> Int? {
         if let index = self.regions.firstIndex(where: { $0.name == name }) { return index }
         guard self.hasAllRegions else { return nil }
-        let hint = self.regionClause(for: name)
-        self.report(line, "unknown region \(Self.quoted(name))\(place)\(hint)")
+        let hint = self.regionSuggestion(for: name)
+        self.report(line, "unknown region \(Self.quoted(name))\(context)\(hint)")
         return nil
     }
 
     // MARK: Jitter, loss, bandwidth
 
-    /// What a mapping says about the quality of links; nil leaves it as it was.
-    private struct Quality {
+    /// Overrides for a link's settings; nil keeps the current value.
+    private struct LinkOverrides {
         var latency: Nanoseconds?
         var jitter: Nanoseconds?
         var lossPerMillion: UInt32?
@@ -182,8 +182,8 @@ extension TopologyReader {
         }
     }
 
-    private mutating func quality(_ fields: FileFields, of link: String) -> Quality {
-        var quality = Quality()
+    private mutating func linkOverrides(_ fields: YAMLFields, of link: String) -> LinkOverrides {
+        var quality = LinkOverrides()
         quality.jitter = self.duration(fields["jitter"], of: "jitter" + link)
         let lossMax = TopologyLimits.lossPerMillionMax
         quality.lossPerMillion = self.quantity(
@@ -212,7 +212,7 @@ extension TopologyReader {
         guard case .sequence(let items) = node.content else {
             self.report(
                 node.line,
-                "links is \(Self.kind(node)); expected a list such as "
+                "links is \(Self.describe(node)); expected a list such as "
                     + "[{from: us-east-1, to: eu-west-1, loss: 1%}]"
             )
             return
@@ -222,9 +222,9 @@ extension TopologyReader {
             guard let fields = self.fields(item, of: "a link", known: Self.linkKeys) else {
                 continue
             }
-            let source = self.end("from", fields, item)
-            let target = self.end("to", fields, item)
-            var quality = self.quality(fields, of: " of a link")
+            let source = self.linkEndpoint("from", in: fields, of: item)
+            let target = self.linkEndpoint("to", in: fields, of: item)
+            var quality = self.linkOverrides(fields, of: " of a link")
             quality.latency = self.duration(fields["latency"], of: "latency of a link")
             if !fields.entries.contains(where: { $0.key != "from" && $0.key != "to" }) {
                 self.report(
@@ -254,13 +254,13 @@ extension TopologyReader {
         }
     }
 
-    private mutating func end(_ key: String, _ fields: FileFields, _ link: YAMLNode) -> Int? {
+    private mutating func linkEndpoint(_ key: String, in fields: YAMLFields, of link: YAMLNode) -> Int? {
         guard let node = fields[key] else {
             self.report(link.line, "a link without '\(key)'; expected a region of this file")
             return nil
         }
         let name = self.text(node, of: "'\(key)' of a link", allowed: "a region of this file")
         guard let name else { return nil }
-        return self.regionIndex(name, line: node.line, place: " in a link")
+        return self.regionIndex(name, line: node.line, context: " in a link")
     }
 }

@@ -1,10 +1,10 @@
 import Primitives
 import YAML
 
-/// The first port of each kind of listener, and the line that says so.
+/// The first port of each kind of listener, and the line that sets it.
 struct PortsDraft {
-    /// A run of ports that one key stands for.
-    struct Run {
+    /// The consecutive ports that one key configures.
+    struct PortRange {
         var key: String
         var first: Int
         var count: Int
@@ -13,7 +13,7 @@ struct PortsDraft {
 
         var last: Int { self.first + self.count - 1 }
 
-        func overlaps(_ other: Run) -> Bool {
+        func overlaps(_ other: PortRange) -> Bool {
             self.first <= other.last && other.first <= self.last
         }
 
@@ -23,7 +23,7 @@ struct PortsDraft {
         }
     }
 
-    var runs: [Run]
+    var ranges: [PortRange]
 
     static func defaults(
         regionCount: Int,
@@ -32,20 +32,20 @@ struct PortsDraft {
         isRouted: Bool = false,
         hasHosts: Bool = false
     ) -> PortsDraft {
-        PortsDraft(runs: [
-            Run(key: "gateway", first: 8_000, count: 1),
-            Run(key: "regions", first: 8_001, count: regionCount),
-            Run(key: "nodes", first: 8_100, count: nodeCount),
-            Run(key: "peers", first: 8_200, count: nodeCount),
-            Run(key: "control", first: 8_090, count: 1),
-            Run(key: "dax", first: 8_300, count: daxCount * DaxSettings.portsPerCluster),
-            Run(key: "global", first: 8_050, count: isRouted ? 1 : 0),
-            Run(key: "dns", first: 8_053, count: isRouted ? 1 : 0),
-            Run(key: "agents", first: 8_700, count: hasHosts ? nodeCount : 0),
+        PortsDraft(ranges: [
+            PortRange(key: "gateway", first: 8_000, count: 1),
+            PortRange(key: "regions", first: 8_001, count: regionCount),
+            PortRange(key: "nodes", first: 8_100, count: nodeCount),
+            PortRange(key: "peers", first: 8_200, count: nodeCount),
+            PortRange(key: "control", first: 8_090, count: 1),
+            PortRange(key: "dax", first: 8_300, count: daxCount * DaxSettings.portsPerCluster),
+            PortRange(key: "global", first: 8_050, count: isRouted ? 1 : 0),
+            PortRange(key: "dns", first: 8_053, count: isRouted ? 1 : 0),
+            PortRange(key: "agents", first: 8_700, count: hasHosts ? nodeCount : 0),
         ])
     }
 
-    func first(_ key: String) -> Int { self.runs.first { $0.key == key }?.first ?? 0 }
+    func first(_ key: String) -> Int { self.ranges.first { $0.key == key }?.first ?? 0 }
 
     var firsts: Topology.FirstPorts {
         Topology.FirstPorts(
@@ -59,8 +59,7 @@ struct PortsDraft {
 }
 
 extension TopologyReader {
-    /// The ports of a cluster; runs are as long as there are regions or nodes, and must not
-    /// overlap.
+    /// Reads the port ranges, which have one port per region or node and must not overlap.
     mutating func ports(_ node: YAMLNode?, line: Int, isRouted: Bool, hasHosts: Bool)
         -> PortsDraft
     {
@@ -73,35 +72,35 @@ extension TopologyReader {
             hasHosts: hasHosts
         )
         if let node {
-            let keys = draft.runs.map(\.key)
+            let keys = draft.ranges.map(\.key)
             guard let fields = self.fields(node, of: "ports", known: keys) else { return draft }
-            for index in draft.runs.indices {
-                let key = draft.runs[index].key
+            for index in draft.ranges.indices {
+                let key = draft.ranges[index].key
                 let value = fields[key]
                 let port = self.integer(value, of: "port of \(key)", in: TopologyLimits.ports)
                 guard let port else { continue }
-                draft.runs[index].first = port
-                draft.runs[index].line = value?.line
+                draft.ranges[index].first = port
+                draft.ranges[index].line = value?.line
             }
         }
-        self.checkRuns(draft.runs.filter { $0.count > 0 }, line: node?.line ?? line)
+        self.checkRanges(draft.ranges.filter { $0.count > 0 }, line: node?.line ?? line)
         return draft
     }
 
-    private mutating func checkRuns(_ runs: [PortsDraft.Run], line: Int) {
+    private mutating func checkRanges(_ ranges: [PortsDraft.PortRange], line: Int) {
         let highest = TopologyLimits.ports.upperBound
-        for run in runs where run.last > highest {
+        for range in ranges where range.last > highest {
             self.report(
-                run.line ?? line,
-                "ports of \(run.text) exceed \(highest); use a lower first port"
+                range.line ?? line,
+                "ports of \(range.text) exceed \(highest); use a lower first port"
             )
         }
-        for (index, run) in runs.enumerated() {
-            for other in runs[..<index] where run.overlaps(other) {
-                let place = max(run.line ?? 0, other.line ?? 0)
+        for (index, range) in ranges.enumerated() {
+            for other in ranges[..<index] where range.overlaps(other) {
+                let latestLine = max(range.line ?? 0, other.line ?? 0)
                 self.report(
-                    place == 0 ? line : place,
-                    "ports of \(other.text) and of \(run.text) overlap; set 'ports' to separate "
+                    latestLine == 0 ? line : latestLine,
+                    "ports of \(other.text) and of \(range.text) overlap; set 'ports' to separate "
                         + "ranges"
                 )
             }

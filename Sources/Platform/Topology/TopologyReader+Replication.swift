@@ -2,17 +2,17 @@ public import Primitives
 import YAML
 
 extension ReplicationDelay {
-    /// As late as the real service, with the way between most regions.
+    /// A delay that, with the network latency between most regions, approximates DynamoDB's lag.
     ///
-    /// What is published is "typically within a second or less" (`DG/V2globaltables_HowItWorks`),
-    /// and no distribution.
+    /// AWS publishes only "typically within a second or less" (`DG/V2globaltables_HowItWorks`), and
+    /// no distribution.
     public static let aws = ReplicationDelay(delay: .milliseconds(400), jitter: .milliseconds(300))
 
-    private static let words = ["aws": aws, "none": none]
+    private static let presets = ["aws": aws, "none": none]
 
     /// Reads the command line's form: `aws`, `none`, `400ms`, or `400ms+300ms` with a jitter.
     public init(text: String) throws(QuantityError) {
-        if let known = Self.words[text] {
+        if let known = Self.presets[text] {
             self = known
             return
         }
@@ -23,7 +23,7 @@ extension ReplicationDelay {
         guard max(self.delay, self.jitter) <= TopologyLimits.latencyMax else { throw .tooLarge }
     }
 
-    /// What ``init(text:)`` reads.
+    /// The form that ``init(text:)`` parses.
     public var text: String {
         if self.isNone { return "none" }
         let delay = Quantity.text(nanoseconds: self.delay)
@@ -50,7 +50,7 @@ extension TopologyReader {
             if text == "none" { return .none }
             self.report(
                 node.line,
-                "replication is \(Self.kind(node)); expected aws, none, or a mapping such as "
+                "replication is \(Self.describe(node)); expected aws, none, or a mapping such as "
                     + "{delay: 400ms, jitter: 300ms}"
             )
             return .none

@@ -3,7 +3,7 @@ import Primitives
 public import YAML
 
 extension Topology {
-    /// The regions that are there, as a global endpoint knows them.
+    /// The current regions, in the form that the global endpoint uses.
     public var routedRegions: [RoutedRegion] {
         self.presentRegions.map { region in
             let trips = self.presentRegions.map { ($0.name, self.roundTrip(region.id, $0.id)) }
@@ -15,9 +15,9 @@ extension Topology {
         }
     }
 
-    /// The same cluster with a value of `global-endpoint` over what its file says.
+    /// Returns this topology with an override for `global-endpoint`.
     ///
-    /// Unless `checksRegions`, it may name regions that are not there, or not any more.
+    /// Unless `checksRegions` is set, the value may name unknown or removed regions.
     public func routing(by text: String, checksRegions: Bool = true) throws(TopologyError)
         -> Topology
     {
@@ -32,7 +32,7 @@ extension Topology {
         } catch {
             reader.report(nil, error.message)
         }
-        guard reader.faults.isEmpty else { throw TopologyError(faults: reader.faults) }
+        guard reader.errors.isEmpty else { throw TopologyError(diagnostics: reader.errors) }
         return topology
     }
 }
@@ -62,10 +62,10 @@ extension RoutingSettings {
     }
 }
 
-extension FileReader {
-    /// Reads `global-endpoint`: `on`, `off`, a policy, or a mapping whose keys go over `base`.
+extension YAMLConfigReader {
+    /// Reads `global-endpoint`: `on`, `off`, a policy, or a mapping that overrides `base`.
     ///
-    /// Without `regions` any name is taken for that of one.
+    /// Without `regions`, any region name is accepted.
     public mutating func routing(_ node: YAMLNode?, over base: RoutingSettings?, regions: [String]?)
         -> RoutingSettings?
     {
@@ -80,7 +80,7 @@ extension FileReader {
             }
             if node.content != .scalar("off") {
                 let allowed = "on, off, latency, failover, weighted, or a mapping such as {ttl: 5s}"
-                let found = Self.kind(node)
+                let found = Self.describe(node)
                 self.report(node.line, "global-endpoint is \(found); expected \(allowed)")
             }
             return nil
@@ -89,7 +89,7 @@ extension FileReader {
         else { return nil }
         let policy = self.choice(fields["policy"], of: "policy", RoutingSettings.Policy.self)
         if let policy { settings.policy = policy }
-        self.readChecks(fields, &settings)
+        self.readHealthChecks(fields, into: &settings)
         if let span = self.timeToLive(fields, "ttl") {
             (settings.timeToLive, settings.negativeTimeToLive) = (span, span)
         }
@@ -99,7 +99,7 @@ extension FileReader {
         return settings
     }
 
-    private mutating func readChecks(_ fields: FileFields, _ settings: inout RoutingSettings) {
+    private mutating func readHealthChecks(_ fields: YAMLFields, into settings: inout RoutingSettings) {
         let times = TopologyLimits.checkTimes
         settings.interval =
             self.duration(fields, "interval", in: times, "50ms to 3600s") ?? settings.interval
@@ -112,13 +112,13 @@ extension FileReader {
         if let threshold { settings.threshold = threshold }
         let allowed = "the name of a table: 3 to 255 letters, digits, '_', '-' and '.'"
         let table = self.parsed(fields["table"], of: "table", allowed: allowed) { name in
-            let isPlain = PlainName.isPlain(name, marks: "_-.")
+            let isPlain = PlainName.isPlain(name, punctuation: "_-.")
             return isPlain && (3...255).contains(name.count) ? name : nil
         }
         if let table { settings.table = table }
     }
 
-    private mutating func timeToLive(_ fields: FileFields, _ key: String) -> Nanoseconds? {
+    private mutating func timeToLive(_ fields: YAMLFields, _ key: String) -> Nanoseconds? {
         let span = self.duration(fields[key], of: key, max: TopologyLimits.timeToLiveMax)
         if span?.isMultiple(of: .seconds(1)) == false {
             self.report(fields[key]?.line, "\(key) must be whole seconds, as DNS requires")
@@ -128,7 +128,7 @@ extension FileReader {
 
     private mutating func order(_ node: YAMLNode, among regions: [String]?) -> [String] {
         guard case .sequence(let items) = node.content else {
-            self.report(node.line, "order is \(Self.kind(node)); expected a list of regions")
+            self.report(node.line, "order is \(Self.describe(node)); expected a list of regions")
             return []
         }
         return items.compactMap { item in
@@ -155,7 +155,7 @@ extension FileReader {
     {
         guard let regions, !regions.contains(name) else { return }
         let list = "; regions are " + regions.joined(separator: ", ")
-        let hint = self.clause(for: name, among: regions, otherwise: list)
+        let hint = self.suggestionSuffix(for: name, among: regions, otherwise: list)
         self.report(line, "\(Self.quoted(name)) under \(key) is not a region\(hint)")
     }
 }

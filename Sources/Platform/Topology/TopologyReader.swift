@@ -1,31 +1,32 @@
 import Primitives
 import YAML
 
-/// Turns a YAML tree into a ``Topology`` and collects every fault on the way.
-struct TopologyReader: FileReader {
+/// Converts a YAML tree to a ``Topology``, collecting all errors.
+struct TopologyReader: YAMLConfigReader {
     let path: String
-    /// The cluster's name unless the file says one.
+    /// The cluster's name if the file sets none.
     let defaultName: String
-    var faults: [TopologyFault] = []
-    var isFull = false
-    /// False when a region could not be read: words that name none are then no fault of their own.
+    var errors: [TopologyDiagnostic] = []
+    var hasMoreErrors = false
+    /// False if a region could not be read, which suppresses follow-up errors about unknown
+    /// regions.
     var hasAllRegions = true
     var regions: [RegionDraft] = []
-    /// Of every region that says nothing else.
+    /// The DAX settings for regions that do not override them.
     var commonDax: DaxSettings?
     var network = NetworkDraft(regionCount: 0)
 
     /// A hint at the region, or the node, that was meant.
-    func regionClause(for word: String, or nodes: [String] = []) -> String {
+    func regionSuggestion(for word: String, or nodes: [String] = []) -> String {
         let names = self.regions.map(\.name)
         let list = "; regions are " + names.joined(separator: ", ")
-        return self.clause(for: word, among: names + nodes, otherwise: list)
+        return self.suggestionSuffix(for: word, among: names + nodes, otherwise: list)
     }
 
-    /// An entry's key should have named a region or a node.
+    /// Reports a key that names neither a region nor a node.
     mutating func reportUnknown(_ entry: YAMLEntry, under key: String) {
         guard self.hasAllRegions else { return }
-        let hint = self.regionClause(for: entry.key, or: self.regions.flatMap(\.nodeNames))
+        let hint = self.regionSuggestion(for: entry.key, or: self.regions.flatMap(\.nodeNames))
         let found = Self.quoted(entry.key)
         self.report(entry.line, "\(found) under \(key) is neither a region nor a node\(hint)")
     }

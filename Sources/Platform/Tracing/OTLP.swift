@@ -5,7 +5,7 @@ import Primitives
 /// Field numbers are those of `opentelemetry/proto/trace/v1/trace.proto` and `common.proto`.
 public enum OTLP {
     /// A span as a member of `ScopeSpans`; `zero` is when the monotonic clock began.
-    public static func member(_ span: Span, end: UInt64, zero: UInt64) -> [UInt8] {
+    public static func encodeSpan(_ span: Span, end: UInt64, zero: UInt64) -> [UInt8] {
         var out = ByteWriter(reserving: 512)
         out.message(2) { out in
             out.field(1, bytes: Self.bytes(span.context.trace))
@@ -34,7 +34,7 @@ public enum OTLP {
     private static let errorCode: UInt64 = 2
 
     /// `ExportTraceServiceRequest`, with the members of one process.
-    public static func request(_ members: [UInt8], of resource: [Span.Attribute]) -> [UInt8] {
+    public static func encodeRequest(_ members: [UInt8], of resource: [Span.Attribute]) -> [UInt8] {
         var out = ByteWriter()
         out.message(1) { out in
             out.message(1) { out in for attribute in resource { out.field(1, attribute) } }
@@ -47,7 +47,7 @@ public enum OTLP {
     }
 
     /// How many spans an `ExportTraceServiceResponse` says were rejected.
-    public static func rejected(in response: [UInt8]) -> UInt64 {
+    public static func rejectedCount(in response: [UInt8]) -> UInt64 {
         var reader = ByteReader(response)
         guard (try? reader.u8()) == 0x0A, (try? reader.count()) != nil, (try? reader.u8()) == 0x08
         else { return 0 }

@@ -1,6 +1,6 @@
-/// A stretch of time in a trace, while it is open; its times are on the monotonic clock.
+/// An open span of a trace, with times on the monotonic clock.
 public struct Span: Equatable, Sendable {
-    /// In OTLP's numbers.
+    /// The span kinds, with OTLP's numbers.
     public enum Kind: UInt64, Sendable {
         case `internal` = 1
         case server = 2
@@ -36,11 +36,11 @@ public struct Span: Equatable, Sendable {
     public let start: UInt64
     public private(set) var attributes: [Attribute] = []
     private(set) var events: [Event] = []
-    /// What went wrong, of a span whose status is an error.
+    /// The error message, if the span failed.
     public var failure: String?
 
     static let eventsMax = 16
-    /// Of what clients have said.
+    /// The length limit for names that clients supply.
     static let nameBytesMax = 100
 
     public init(_ name: String, _ kind: Kind, id: UInt64, under parent: TraceContext, at: UInt64) {
@@ -59,12 +59,12 @@ public struct Span: Equatable, Sendable {
         self.attributes.append(Attribute(key, value))
     }
 
-    /// Notes that something happened; of what happens again and again, the first few times.
-    public mutating func note(_ event: String, at time: UInt64) {
+    /// Adds an event, unless the span has reached its limit.
+    public mutating func addEvent(_ event: String, at time: UInt64) {
         if self.events.count < Self.eventsMax { self.events.append(Event(name: event, at: time)) }
     }
 
-    /// Says how it ended, where that is not as usual.
+    /// Records an unusual outcome.
     public mutating func set(outcome: String) { self.set("atoll.outcome", outcome) }
 }
 
@@ -77,18 +77,18 @@ extension Span {
         return String(decoding: target[(dot + 1)...].prefix(Self.nameBytesMax), as: UTF8.self)
     }
 
-    /// Takes in an answer of the service, whose body names an error first.
-    public mutating func answered(status: Int, body: ArraySlice<UInt8>) {
+    /// Records a DynamoDB response, reading an error's type from the start of the body.
+    public mutating func recordResponse(status: Int, body: ArraySlice<UInt8>) {
         self.set("http.response.status_code", UInt64(status))
         guard status >= 400 else { return }
         let type = body.prefix(2 * Self.nameBytesMax).drop { $0 != UInt8(ascii: "#") }.dropFirst()
             .prefix { $0 != UInt8(ascii: "\"") }
         let name = type.isEmpty ? "\(status)" : String(decoding: type, as: UTF8.self)
-        self.refused(name, status: status)
+        self.recordRejection(name, status: status)
     }
 
-    /// A request that is wrong, or whose condition does not hold, is no failure of the service.
-    public mutating func refused(_ error: String, status: Int) {
+    /// Records an error type; only server errors and throttling mark the span as failed.
+    public mutating func recordRejection(_ error: String, status: Int) {
         self.set("error.type", error)
         if status >= 500 || Self.throttles.contains(error) { self.failure = error }
     }

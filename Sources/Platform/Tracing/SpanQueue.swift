@@ -1,8 +1,8 @@
-/// Spans that have ended and that the collector does not have yet, and what became of the others.
+/// A bounded queue of finished spans that wait for the collector.
 ///
-/// Each is counted once: it waits, was sent, or was dropped. When there is no room the newest go.
+/// Each span is counted once, as waiting, sent or dropped. A full queue drops new spans.
 public struct SpanQueue: Sendable {
-    /// What is sent in one request.
+    /// The spans of one export request.
     public struct Batch: Equatable, Sendable {
         public fileprivate(set) var members: [UInt8] = []
         public fileprivate(set) var count: UInt64 = 0
@@ -24,11 +24,11 @@ public struct SpanQueue: Sendable {
         self.batchBytes = batchBytes
     }
 
-    /// More waits than one request takes.
+    /// Whether more than one batch is waiting.
     public var isBehind: Bool { self.batches.count > 1 }
 
     public mutating func add(_ member: [UInt8]) {
-        guard self.bytes + member.count <= self.bytesMax else { return self.drop() }
+        guard self.bytes + member.count <= self.bytesMax else { return self.countDropped() }
         let isClosed = self.isFirstClosed && self.batches.count == 1
         if isClosed || self.batches.last?.members.count ?? .max >= self.batchBytes {
             self.batches.append(Batch())
@@ -40,16 +40,16 @@ public struct SpanQueue: Sendable {
     }
 
     /// Counts a span for which there was no room.
-    public mutating func drop() { self.dropped += 1 }
+    public mutating func countDropped() { self.dropped += 1 }
 
-    /// The batch to send: the same one, until it is settled.
+    /// Returns the batch to send, which stays the same until it is completed.
     public mutating func next() -> Batch? {
         self.isFirstClosed = !self.batches.isEmpty
         return self.batches.first
     }
 
-    /// The batch that was handed out is not sent again; so many of its spans are lost.
-    public mutating func settle(lost: UInt64) {
+    /// Removes the current batch, counting `lost` of its spans as dropped.
+    public mutating func completeBatch(lost: UInt64) {
         precondition(self.isFirstClosed, "a batch was handed out")
         self.isFirstClosed = false
         let batch = self.batches.removeFirst()

@@ -1,7 +1,7 @@
-/// What the headers of a request say of the trace that it belongs to.
+/// The trace context in a request's headers.
 public struct TraceHeader: Equatable, Sendable {
     public var parent: TraceContext
-    /// Nil where the sender leaves that open.
+    /// The sender's sampling decision, if it made one.
     public var isSampled: Bool?
 
     public init(parent: TraceContext, isSampled: Bool?) {
@@ -20,7 +20,7 @@ public struct TraceHeader: Equatable, Sendable {
         self = found
     }
 
-    /// Of several the last: a gateway adds its own behind the client's.
+    /// Parses the last `traceparent` header, because a gateway appends its own after the client's.
     public static func traceparent(among lines: ArraySlice<UInt8>) -> TraceHeader? {
         self.value(of: "traceparent", in: lines).flatMap { Self(traceparent: $0) }
     }
@@ -54,7 +54,7 @@ public struct TraceHeader: Equatable, Sendable {
         )
     }
 
-    /// Exactly so many hexadecimal digits, in lower case.
+    /// Parses exactly `digits` lowercase hexadecimal digits.
     private static func number(_ text: ArraySlice<UInt8>, digits: Int) -> UInt128? {
         guard text.count == digits else { return nil }
         var value: UInt128 = 0
@@ -68,7 +68,7 @@ public struct TraceHeader: Equatable, Sendable {
         return value
     }
 
-    /// Of the last header with that name, which is given in lower case.
+    /// Returns the value of the last header with a name, which must be given in lowercase.
     private static func value(of name: String, in lines: ArraySlice<UInt8>) -> ArraySlice<UInt8>? {
         let length = name.utf8.count
         let line = lines.split(separator: 0x0A).last { line in

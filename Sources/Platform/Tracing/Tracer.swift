@@ -5,31 +5,31 @@ import HTTP
 import HTTPClient
 import Primitives
 
-/// The spans of one process on their way to a collector.
+/// Exports one process's spans to a collector.
 ///
-/// To end a span is to append bytes; they are sent by a timer, one request at a time, and nobody
-/// waits for that.
+/// Ending a span only appends bytes to a queue. A timer sends them in the background, one request
+/// at a time.
 public final class Tracer {
     public let settings: TraceSettings
     private let loop: EventLoop
     private let resource: [Span.Attribute]
     private var queue = SpanQueue()
     private var random: SplitMix64
-    /// The machine's time of day when its monotonic clock began: faults of clocks do not reach it.
+    /// The wall-clock time at which the monotonic clock was zero, unaffected by clock faults.
     private var zero = Tracer.clockZero()
     private var timer: LoopTimer?
-    private var question: OpenQuestion?
+    private var inFlight: OneShotRequest?
     private var nextAttempt: UInt64 = 0
     /// Why the last request to the collector failed; nil when it did not.
     private var failure: String?
 
     private static let interval: Nanoseconds = .milliseconds(200)
     private static let retryAfter: Nanoseconds = .seconds(1)
-    private static let patience: Nanoseconds = .seconds(10)
-    /// For all that is left when the process ends.
-    private static let lastPatience: Nanoseconds = .seconds(1)
+    private static let timeout: Nanoseconds = .seconds(10)
+    /// The timeout for sending all remaining spans at exit.
+    private static let shutdownTimeout: Nanoseconds = .seconds(1)
     /// After these a request may be repeated (OTLP/HTTP, "Retryable Response Codes").
-    private static let passingStatuses = [429, 502, 503, 504]
+    private static let retryableStatuses = [429, 502, 503, 504]
 
     /// `resource` says which process this is.
     public init(_ settings: TraceSettings, resource: [Span.Attribute], on loop: EventLoop) {
@@ -46,12 +46,12 @@ public final class Tracer {
 
     // MARK: Spans
 
-    /// The trace that a request goes on or begins; nil when it is not to be traced.
+    /// Returns the trace that a request continues or starts; nil if it is not sampled.
     public func parent(by header: TraceHeader?) -> TraceContext? {
         let parent =
             header?.parent
             ?? TraceContext(trace: UInt128(self.nextID()) << 64 | UInt128(self.nextID()), span: 0)
-        return header?.isSampled ?? self.settings.samples(parent.trace) ? parent : nil
+        return header?.isSampled ?? self.settings.shouldSample(parent.trace) ? parent : nil
     }
 
     public func begin(_ name: String, _ kind: Span.Kind, under parent: TraceContext, at: UInt64)
@@ -61,15 +61,16 @@ public final class Tracer {
     }
 
     public func end(_ span: Span, at time: UInt64) {
-        self.queue.add(OTLP.member(span, end: time, zero: self.zero))
+        self.queue.add(OTLP.encodeSpan(span, end: time, zero: self.zero))
     }
 
     /// Counts a span that was not begun, because too many are open.
-    public func drop() { self.queue.drop() }
+    public func countDropped() { self.queue.countDropped() }
 
     private func nextID() -> UInt64 { max(1, self.random.next()) }
 
-    /// By the closest of a few readings: a process may be put aside between two.
+    /// Measures the clock's origin with the best of a few readings, since the process may be
+    /// preempted.
     private static func clockZero() -> UInt64 {
         var best: (gap: UInt64, zero: UInt64) = (.max, 0)
         for _ in 0..<3 {
@@ -99,23 +100,23 @@ public final class Tracer {
         )
         request.setHeader("Content-Type", "application/x-protobuf")
         request.setHeader("Connection", "close")
-        return request.bytes(body: OTLP.request(batch.members, of: self.resource))
+        return request.bytes(body: OTLP.encodeRequest(batch.members, of: self.resource))
     }
 
     private func send() {
-        guard self.question?.isOpen != true, self.loop.now >= self.nextAttempt,
+        guard self.inFlight?.isOpen != true, self.loop.now >= self.nextAttempt,
             let batch = self.queue.next()
         else { return }
-        self.question = self.loop.exchange(
+        self.inFlight = self.loop.exchange(
             self.request(batch),
             port: self.settings.port,
             ofAnyUser: true,
-            timeout: Self.patience,
+            timeout: Self.timeout,
             readsUntilClose: true
-        ) { [weak self] in self?.ended($0) }
+        ) { [weak self] in self?.handleResult($0) }
     }
 
-    private func ended(_ result: Result<ReceivedResponse, HTTPFailure>) {
+    private func handleResult(_ result: Result<ReceivedResponse, HTTPFailure>) {
         // The process is exiting, and `close` sends the batch again.
         guard self.timer != nil else { return }
         switch result {
@@ -123,11 +124,11 @@ public final class Tracer {
             let lost = Self.lostSpans(response)
             let text = lost == .max ? "it returned status \(response.status)" : "it rejects spans"
             self.failure = lost > 0 ? text : nil
-            if !Self.passingStatuses.contains(response.status) { self.queue.settle(lost: lost) }
+            if !Self.retryableStatuses.contains(response.status) { self.queue.completeBatch(lost: lost) }
         case .failure(let failure):
             self.failure = Self.text(of: failure)
             // A batch that the collector may have received is not sent twice.
-            if !failure.isUnreachable { self.queue.settle(lost: .max) }
+            if !failure.isUnreachable { self.queue.completeBatch(lost: .max) }
         }
         if self.failure != nil {
             self.nextAttempt = self.loop.now + Self.retryAfter
@@ -138,7 +139,7 @@ public final class Tracer {
 
     /// Returns how many spans of a batch the collector rejected, or `.max` for all.
     private static func lostSpans(_ response: ReceivedResponse) -> UInt64 {
-        (200..<300).contains(response.status) ? OTLP.rejected(in: Array(response.body)) : .max
+        (200..<300).contains(response.status) ? OTLP.rejectedCount(in: Array(response.body)) : .max
     }
 
     private static func text(of failure: HTTPFailure) -> String {
@@ -148,14 +149,14 @@ public final class Tracer {
             + "; OTLP over HTTP is usually at port 4318, and 4317 is gRPC"
     }
 
-    /// Sends what is left, once the loop has ended; what is lost is told on standard error.
+    /// Sends the remaining spans after the loop has ended, and reports losses on standard error.
     public func close() {
         self.timer.take()?.cancel()
-        self.question?.abandon()
-        let deadline = self.loop.now + Self.lastPatience
+        self.inFlight?.cancel()
+        let deadline = self.loop.now + Self.shutdownTimeout
         while let batch = self.queue.next() {
             let response = try? self.post(batch, until: deadline)
-            self.queue.settle(lost: response.map(Self.lostSpans) ?? .max)
+            self.queue.completeBatch(lost: response.map(Self.lostSpans) ?? .max)
         }
         guard self.queue.dropped > 0 else { return }
         let line = "\(self.queue.dropped) spans may not have reached \(self.settings.address)\n"
@@ -165,12 +166,12 @@ public final class Tracer {
     private func post(_ batch: SpanQueue.Batch, until deadline: UInt64) throws(LoopError)
         -> ReceivedResponse?
     {
-        func left() -> Int { Int((deadline - min(deadline, self.loop.now)) / 1_000_000) }
-        guard left() > 0 else { return nil }
+        func remainingMilliseconds() -> Int { Int((deadline - min(deadline, self.loop.now)) / 1_000_000) }
+        guard remainingMilliseconds() > 0 else { return nil }
         let port = self.settings.port
         let connection =
-            try BlockingConnection(port: port, timeoutMilliseconds: left(), ofAnyUser: true)
-        try connection.send(self.request(batch), left())
-        return try connection.receive(left() > 0 ? left() : nil, readsUntilClose: true)
+            try BlockingConnection(port: port, timeoutMilliseconds: remainingMilliseconds(), ofAnyUser: true)
+        try connection.send(self.request(batch), timeoutMilliseconds: remainingMilliseconds())
+        return try connection.receive(remainingMilliseconds() > 0 ? remainingMilliseconds() : nil, readsUntilClose: true)
     }
 }

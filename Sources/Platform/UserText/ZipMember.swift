@@ -38,16 +38,16 @@ struct ZipMember {
         guard files.count == 1, let (member, header) = files.first else {
             throw InputError(name, "is a zip archive of \(files.count) files, not one", hint: unzip)
         }
-        let (method, start) = (header.number(10, 2), header.number(42, 4))
+        let (method, start) = (header.littleEndian(at: 10, length: 2), header.littleEndian(at: 42, length: 4))
         let local = Self.read(file, at: start, count: 30)
-        let isEncrypted = header.number(8, 2) & 1 != 0
-        let isZip64 = [20, 24].contains { header.number($0, 4) == 0xFFFF_FFFF }
+        let isEncrypted = header.littleEndian(at: 8, length: 2) & 1 != 0
+        let isZip64 = [20, 24].contains { header.littleEndian(at: $0, length: 4) == 0xFFFF_FFFF }
         guard local.count == 30, !isEncrypted, !isZip64, method == 0 || method == 8 else {
             throw unsupported
         }
-        let data = start + 30 + local.number(26, 2) + local.number(28, 2)
+        let data = start + 30 + local.littleEndian(at: 26, length: 2) + local.littleEndian(at: 28, length: 2)
         self.name = member
-        self.range = data..<data + header.number(20, 4)
+        self.range = data..<data + header.littleEndian(at: 20, length: 4)
         self.isStored = method == 0
         self.gzipTrailer =
             (method == 0 ? Self.storedBlock([], isLast: true) : []) + header[16..<20]
@@ -58,17 +58,17 @@ struct ZipMember {
     private static func directory(of file: Int32) -> [(name: String, header: [UInt8])]? {
         let size = Int(lseek(file, 0, SEEK_END))
         let tail = self.read(file, at: max(0, size - 22 - 0xFFFF), count: 22 + 0xFFFF)
-        let end = tail.indices.dropLast(21).last { tail.number($0, 4) == 0x0605_4B50 }
-        guard let end, tail.number(end + 12, 4) <= self.directoryBytesMax else { return nil }
-        let bytes = self.read(file, at: tail.number(end + 16, 4), count: tail.number(end + 12, 4))
+        let end = tail.indices.dropLast(21).last { tail.littleEndian(at: $0, length: 4) == 0x0605_4B50 }
+        guard let end, tail.littleEndian(at: end + 12, length: 4) <= self.directoryBytesMax else { return nil }
+        let bytes = self.read(file, at: tail.littleEndian(at: end + 16, length: 4), count: tail.littleEndian(at: end + 12, length: 4))
         var (entries, offset) = ([(name: String, header: [UInt8])](), 0)
-        while offset + 46 <= bytes.count, bytes.number(offset, 4) == 0x0201_4B50 {
+        while offset + 46 <= bytes.count, bytes.littleEndian(at: offset, length: 4) == 0x0201_4B50 {
             let header = Array(bytes[offset..<offset + 46])
-            let name = bytes[(offset + 46)...].prefix(header.number(28, 2))
+            let name = bytes[(offset + 46)...].prefix(header.littleEndian(at: 28, length: 2))
             entries.append((String(decoding: name, as: UTF8.self), header))
-            offset += 46 + header.number(28, 2) + header.number(30, 2) + header.number(32, 2)
+            offset += 46 + header.littleEndian(at: 28, length: 2) + header.littleEndian(at: 30, length: 2) + header.littleEndian(at: 32, length: 2)
         }
-        return entries.count == tail.number(end + 10, 2) ? entries : nil
+        return entries.count == tail.littleEndian(at: end + 10, length: 2) ? entries : nil
     }
 
     private static func read(_ file: Int32, at offset: Int, count: Int) -> [UInt8] {
@@ -80,7 +80,7 @@ struct ZipMember {
 
 extension [UInt8] {
     /// Reads a little-endian number of `length` bytes.
-    fileprivate func number(_ offset: Int, _ length: Int) -> Int {
+    fileprivate func littleEndian(at offset: Int, length: Int) -> Int {
         self[offset..<offset + length].reversed().reduce(0) { $0 << 8 | Int($1) }
     }
 }

@@ -1,14 +1,14 @@
 /// A value in a YAML file, with the line it stands on.
 public struct YAMLNode: Equatable, Sendable {
     public enum Content: Equatable, Sendable {
-        /// Always text: what it means is for the reader of the key to say, not for YAML's own
-        /// rules, under which a country code `NO` would be false.
+        /// A scalar as text, which the caller interprets; YAML's own rules would read the code `NO`
+        /// as false.
         case scalar(String)
         case sequence([YAMLNode])
         case mapping([YAMLEntry])
     }
 
-    /// From 1.
+    /// The line, from 1.
     public var line: Int
     /// The column, from 1, which comparisons ignore; nil for a value that is not in a file.
     public var column: Int?
@@ -30,12 +30,12 @@ public struct YAMLNode: Equatable, Sendable {
     /// The value of a mapping's key.
     public subscript(key: String) -> YAMLNode? { self.entries.first { $0.key == key }?.value }
 
-    /// Those of a mapping; none of anything else.
+    /// A mapping's entries; empty for any other node.
     public var entries: [YAMLEntry] {
         if case .mapping(let entries) = self.content { entries } else { [] }
     }
 
-    /// Those of a list; none of anything else.
+    /// A list's elements; empty for any other node.
     public var elements: [YAMLNode] {
         if case .sequence(let elements) = self.content { elements } else { [] }
     }
@@ -46,7 +46,7 @@ public struct YAMLNode: Equatable, Sendable {
 /// One key of a mapping and its value.
 public struct YAMLEntry: Equatable, Sendable {
     public var key: String
-    /// From 1.
+    /// The key's line, from 1.
     public var line: Int
     /// The key's column, from 1, which comparisons ignore.
     public var column: Int?
@@ -64,7 +64,7 @@ public struct YAMLEntry: Equatable, Sendable {
     }
 }
 
-/// Why bytes are not a YAML document that we read, and where; lines and columns are from 1.
+/// An error in a YAML document, with its line and column counted from 1.
 public struct YAMLError: Error, Equatable, Sendable {
     public var line: Int?
     public var column: Int?

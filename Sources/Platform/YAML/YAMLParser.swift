@@ -38,7 +38,7 @@ public struct YAMLParser: ~Copyable {
         guard !bytes.isEmpty else { return nil }
         return try bytes.withUnsafeBufferPointer { (buffer) throws(YAMLError) -> YAMLNode? in
             var parser = try YAMLParser(buffer, rules)
-            return try parser.stream()
+            return try parser.parseStream()
         }
     }
 
@@ -61,10 +61,10 @@ public struct YAMLParser: ~Copyable {
 
     // MARK: Structure
 
-    private mutating func stream() throws(YAMLError) -> YAMLNode? {
+    private mutating func parseStream() throws(YAMLError) -> YAMLNode? {
         _ = try self.next()  // The start of the stream.
         guard case .documentStart = try self.next().kind else { return nil }
-        let root = try self.node(try self.next())
+        let root = try self.parseNode(try self.next())
         _ = try self.next()  // The end of the document.
         let after = try self.next()
         guard case .streamEnd = after.kind else {
@@ -78,12 +78,12 @@ public struct YAMLParser: ~Copyable {
         return root
     }
 
-    private mutating func node(_ event: Event) throws(YAMLError) -> YAMLNode {
-        guard let name = event.anchor else { return try self.value(event) }
+    private mutating func parseNode(_ event: Event) throws(YAMLError) -> YAMLNode {
+        guard let name = event.anchor else { return try self.parseValue(event) }
         let (nodes, textBytes, deepest) = (self.nodes, self.textBytes, self.deepest)
         self.deepest = self.depth
         self.anchors[name] = nil
-        let node = try self.value(event)
+        let node = try self.parseValue(event)
         self.anchors[name] = Anchor(
             node: node,
             nodes: self.nodes - nodes,
@@ -94,7 +94,7 @@ public struct YAMLParser: ~Copyable {
         return node
     }
 
-    private mutating func expand(_ name: String, at event: Event) throws(YAMLError) -> YAMLNode {
+    private mutating func expandAlias(_ name: String, at event: Event) throws(YAMLError) -> YAMLNode {
         // libyaml allows only letters, digits, hyphens and underscores in the name.
         guard let anchor = self.anchors[name] else {
             throw event.error("the alias *\(name.prefix(60)) follows no complete anchor")
@@ -114,7 +114,7 @@ public struct YAMLParser: ~Copyable {
         return anchor.node
     }
 
-    private mutating func value(_ event: Event) throws(YAMLError) -> YAMLNode {
+    private mutating func parseValue(_ event: Event) throws(YAMLError) -> YAMLNode {
         self.nodes += 1
         guard self.nodes <= self.rules.nodesMax else {
             let allowed = self.rules.nodesMax
@@ -123,13 +123,13 @@ public struct YAMLParser: ~Copyable {
         let content: YAMLNode.Content
         var isNull = false
         switch event.kind {
-        case .alias(let name): return try self.expand(name, at: event)
+        case .alias(let name): return try self.expandAlias(name, at: event)
         case .scalar(let text):
             content = .scalar(text)
             isNull = event.isPlain && ["", "~", "null", "Null", "NULL"].contains(text)
             self.textBytes += text.utf8.count
-        case .sequenceStart: content = .sequence(try self.sequence(event))
-        case .mappingStart: content = .mapping(try self.mapping(event))
+        case .sequenceStart: content = .sequence(try self.parseSequence(event))
+        case .mappingStart: content = .mapping(try self.parseMapping(event))
         case .documentStart, .documentEnd, .streamStart, .streamEnd, .sequenceEnd, .mappingEnd:
             throw event.error("a value is missing")
         }
@@ -142,26 +142,26 @@ public struct YAMLParser: ~Copyable {
         return YAMLNode(line: line, column: column, content: .mapping([call]))
     }
 
-    private mutating func sequence(_ start: Event) throws(YAMLError) -> [YAMLNode] {
+    private mutating func parseSequence(_ start: Event) throws(YAMLError) -> [YAMLNode] {
         try self.descend(start)
         var items: [YAMLNode] = []
         while true {
             let event = try self.next()
             if case .sequenceEnd = event.kind { break }
-            items.append(try self.node(event))
+            items.append(try self.parseNode(event))
         }
         self.depth -= 1
         return items
     }
 
-    private mutating func mapping(_ start: Event) throws(YAMLError) -> [YAMLEntry] {
+    private mutating func parseMapping(_ start: Event) throws(YAMLError) -> [YAMLEntry] {
         try self.descend(start)
         var (entries, merged) = ([YAMLEntry](), [YAMLEntry]())
         while true {
             let event = try self.next()
             if case .mappingEnd = event.kind { break }
-            let key = try self.key(event)
-            var value = try self.node(try self.next())
+            let key = try self.parseKey(event)
+            var value = try self.parseNode(try self.next())
             if key == "<<", event.isPlain, self.rules.hasAliases {
                 merged += try Self.merged(value, at: event)
                 continue
@@ -182,12 +182,12 @@ public struct YAMLParser: ~Copyable {
         return entries + merged.filter { keys.insert($0.key).inserted }
     }
 
-    private mutating func key(_ event: Event) throws(YAMLError) -> String {
+    private mutating func parseKey(_ event: Event) throws(YAMLError) -> String {
         if case .scalar(let key) = event.kind, event.anchor == nil {
             self.textBytes += key.utf8.count
             return key
         }
-        guard let key = try self.node(event).text else {
+        guard let key = try self.parseNode(event).text else {
             throw event.error("a key must be a string, not a list or mapping")
         }
         return key
@@ -216,7 +216,7 @@ public struct YAMLParser: ~Copyable {
 
     // MARK: Events
 
-    /// What of a libyaml event matters here, copied out so that the event can be freed at once.
+    /// A copy of the relevant parts of a libyaml event, so that the event can be freed at once.
     private struct Event {
         enum Kind {
             case streamStart, streamEnd, documentStart, documentEnd
@@ -237,7 +237,7 @@ public struct YAMLParser: ~Copyable {
             YAMLError(line: self.line, column: self.column, message: message)
         }
 
-        mutating func mark(
+        mutating func setProperties(
             anchor: UnsafeMutablePointer<UInt8>?,
             tag: UnsafeMutablePointer<UInt8>?,
             _ rules: YAMLRules
@@ -275,17 +275,17 @@ public struct YAMLParser: ~Copyable {
         case YAML_MAPPING_END_EVENT: event.kind = .mappingEnd
         case YAML_SCALAR_EVENT:
             let scalar = raw.data.scalar
-            try event.mark(anchor: scalar.anchor, tag: scalar.tag, self.rules)
+            try event.setProperties(anchor: scalar.anchor, tag: scalar.tag, self.rules)
             let text = UnsafeBufferPointer(start: scalar.value, count: scalar.length)
             event.kind = .scalar(String(decoding: text, as: UTF8.self))
             event.isPlain = scalar.style == YAML_PLAIN_SCALAR_STYLE && scalar.tag == nil
         case YAML_SEQUENCE_START_EVENT:
             let start = raw.data.sequence_start
-            try event.mark(anchor: start.anchor, tag: start.tag, self.rules)
+            try event.setProperties(anchor: start.anchor, tag: start.tag, self.rules)
             event.kind = .sequenceStart
         case YAML_MAPPING_START_EVENT:
             let start = raw.data.mapping_start
-            try event.mark(anchor: start.anchor, tag: start.tag, self.rules)
+            try event.setProperties(anchor: start.anchor, tag: start.tag, self.rules)
             event.kind = .mappingStart
         case YAML_ALIAS_EVENT where self.rules.hasAliases:
             event.kind = .alias(raw.data.alias.anchor.map { String(cString: $0) } ?? "")
@@ -299,11 +299,11 @@ public struct YAMLParser: ~Copyable {
         return event
     }
 
-    /// What stopped libyaml, in its own words.
+    /// Returns libyaml's current error.
     private func syntaxError() -> YAMLError {
         let problem = self.parser.pointee.problem.map { String(cString: $0) } ?? "syntax error"
         if self.parser.pointee.error == YAML_READER_ERROR {
-            // The reader knows an offset only: bytes that are no text have no line of their own.
+            // Reader errors have only a byte offset, so compute the line and column.
             let offset = min(Int(self.parser.pointee.problem_offset), self.bytes.count)
             let before = self.bytes[..<offset]
             let line = before.count { $0 == UInt8(ascii: "\n") } + 1

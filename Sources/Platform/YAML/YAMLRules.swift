@@ -1,12 +1,13 @@
-/// What a kind of YAML file may hold, and how much of it.
+/// The allowed features and size limits for one kind of YAML file.
 public struct YAMLRules: Sendable {
-    /// What the file is, for messages.
+    /// The kind of file, for messages.
     public var subject: String
     public var bytesMax = 1 << 20
     /// Levels of lists and mappings inside one another; a topology needs five.
     public var depthMax = 12
     public var nodesMax = 20_000
-    /// Whether tags are functions, so that `!Ref x` is read as `{Ref: x}`; else they are refused.
+    /// Whether tags are functions, so that `!Ref x` is read as `{Ref: x}`; otherwise they are
+    /// rejected.
     public var hasFunctions = false
     /// Whether anchors, aliases and merge keys are allowed; an alias counts as its expansion.
     public var hasAliases = false

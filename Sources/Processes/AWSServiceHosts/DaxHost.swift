@@ -8,41 +8,44 @@ import JSON
 public import Primitives
 import Topology
 
-/// Hosts the control plane of DAX in every region, and has the keeper run what it orders.
+/// Hosts the DAX control plane in every region and passes the desired clusters to the process
+/// manager.
 @MainLoop public final class DaxHost: ServiceHost {
-    /// The cluster as it is now, and what moves its ports.
+    /// The cluster's current topology, ports and port offset.
     typealias Layout = (topology: Topology, ports: ClusterPorts, offset: Int)
 
     public let signingName = "dax"
     private let context: ServiceContext
-    private let keeper: DaxKeeper
+    private let manager: DaxProcessManager
     private let layout: () -> Layout
     private var services: [String: DaxService] = [:]
-    /// What is on the shelf, by region.
-    private var shelved: JSONValue
+    /// The last saved state, by region.
+    private var savedState: JSONValue
 
-    /// From the top of those that lie within 500 of the gateway, the step between clusters on one
-    /// machine, so that regions which join find theirs free.
+    /// Port slots in order of preference.
+    ///
+    /// Slots within 500 ports of the gateway (the step between clusters on one machine) come first,
+    /// highest first, so that regions that join later find their own slots free.
     private static let slots = (0..<14).reversed() + Array(14..<DaxQuotas.slots)
 
-    init(_ context: ServiceContext, _ keeper: DaxKeeper, layout: @escaping () -> Layout) {
+    init(_ context: ServiceContext, _ manager: DaxProcessManager, layout: @escaping () -> Layout) {
         self.context = context
-        self.keeper = keeper
+        self.manager = manager
         self.layout = layout
-        self.shelved = context.shelf.load("dax") ?? [:]
+        self.savedState = context.store.load("dax") ?? [:]
         for region in context.regions() {
-            self.services[region] = self.shelved[region].map {
+            self.services[region] = self.savedState[region].map {
                 DaxService(region: region, saved: $0)
             }
         }
     }
 
-    /// Starts the clusters that were made before this start.
+    /// Restarts the DAX clusters that were created in an earlier run.
     public func resume() async throws(ClusterError) {
         let (topology, own, _) = self.layout()
         let ports = self.plans.flatMap(\.ports)
-        let running = self.keeper.clusters.filter { $0.plan.origin == .api }.map(\.plan.port)
-        // A request during the start may have been faster.
+        let running = self.manager.clusters.filter { $0.plan.origin == .api }.map(\.plan.port)
+        // A request during startup may already have started them.
         guard running.isEmpty, !ports.isEmpty else { return }
         let reserved = own.all(topology)
         for (port, purpose) in ports {
@@ -53,49 +56,49 @@ import Topology
                     + "aws dax delete-cluster"
             )
         }
-        if let taken = await PortCheck(on: self.context.loop).taken(ports).first {
+        if let taken = await PortCheck(on: self.context.loop).conflicts(ports).first {
             throw ClusterError(taken.text, hint: "Stop that process; or choose a --port-offset.")
         }
-        self.keeper.keep(self.plans, from: .api)
+        self.manager.setPlans(self.plans, from: .api)
     }
 
-    public func answer(_ call: ServiceCall) async -> ServiceReply {
+    public func respond(to call: ServiceCall) async -> ServiceReply {
         guard let input = call.json else {
             let failure = ServiceFailure("SerializationException", "The request cannot be read.")
             return ServiceReply(failure, .json11)
         }
         let region = call.region
-        await self.keeper.look(at: self.keeper.clusters.filter { $0.plan.region == region })
+        await self.manager.poll(self.manager.clusters.filter { $0.plan.region == region })
         var service = self.services[region] ?? DaxService(region: region)
-        let sight = self.sight(of: region, withSlot: call.operation == "CreateCluster")
+        let observation = self.observation(of: region, withSlot: call.operation == "CreateCluster")
         let reply: ServiceReply
         do throws(ServiceFailure) {
-            let output = try service.answer(call.operation, input, sight, at: self.context.now)
+            let output = try service.handleRequest(call.operation, input, observation, at: self.context.now)
             reply = ServiceReply(output, .json11)
         } catch {
             reply = ServiceReply(error, .json11)
         }
-        for (cluster, place) in service.takeReboots() {
-            let name = DaxSettings.nodeName(region: region, cluster: cluster, place: place)
-            self.keeper.nodes.first { $0.name == name }?.kill()
-            self.context.note("\(name) was rebooted")
+        for (cluster, index) in service.drainReboots() {
+            let name = DaxSettings.nodeName(region: region, cluster: cluster, index: index)
+            self.manager.nodes.first { $0.name == name }?.kill()
+            self.context.logEvent("\(name) was rebooted")
         }
         self.services[region] = service
-        self.follow()
-        // What was changed or taken away is so when the client hears of it.
-        await self.keeper.brief()
-        await self.keeper.waitForEnds()
+        self.saveAndReconcile()
+        // Changes and deletions must take effect before the client gets the response.
+        await self.manager.reloadChangedNodes()
+        await self.manager.waitForExits()
         return reply
     }
 
-    /// What was made in a region leaves with it.
+    /// Deletes the DAX resources of regions that have left the cluster.
     public func tick(now: WallTime) {
         let present = self.context.regions()
         guard !self.services.keys.allSatisfy(present.contains) else { return }
-        self.follow()
+        self.saveAndReconcile()
     }
 
-    private func follow() {
+    private func saveAndReconcile() {
         let present = self.context.regions()
         self.services = self.services.filter { present.contains($0.key) }
         let saved = JSONValue.object(
@@ -103,21 +106,21 @@ import Topology
                 self.services[region].map { JSONValue.Member(region, $0.saved) }
             }
         )
-        if saved != self.shelved { self.context.shelf.save(saved, as: "dax") }
-        self.shelved = saved
-        let names = { self.keeper.clusters.map { "\($0.plan.name) in \($0.plan.region)" } }
+        if saved != self.savedState { self.context.store.save(saved, as: "dax") }
+        self.savedState = saved
+        let names = { self.manager.clusters.map { "\($0.plan.name) in \($0.plan.region)" } }
         let before = names()
-        self.keeper.keep(self.plans, from: .api)
+        self.manager.setPlans(self.plans, from: .api)
         for name in Set(before).symmetricDifference(names()).sorted() {
-            let deed = before.contains(name) ? "deleted" : "created"
-            self.context.note("DAX cluster \(name) was \(deed)")
+            let action = before.contains(name) ? "deleted" : "created"
+            self.context.logEvent("DAX cluster \(name) was \(action)")
         }
     }
 
     private var plans: [DaxPlan] {
         let (topology, ports, offset) = self.layout()
         return topology.presentRegions.flatMap { region in
-            (self.services[region.name]?.orders ?? []).map { order in
+            (self.services[region.name]?.desiredClusters ?? []).map { order in
                 var settings = DaxSettings()
                 settings.nodeCount = order.nodes.count
                 settings.itemLifetime = order.lifetimes.item
@@ -129,49 +132,51 @@ import Topology
                     from: .api,
                     ports: (port, ports.regions[Int(region.id.rank)]),
                     settings,
-                    nodes: order.nodes.map { ($0.place, $0.zone) }
+                    nodes: order.nodes.map { ($0.position, $0.zone) }
                 )
             }
         }
     }
 
-    private func sight(of name: String, withSlot: Bool) -> DaxSight {
+    private func observation(of name: String, withSlot: Bool) -> DaxHostState {
         let (topology, _, offset) = self.layout()
-        var sight = DaxSight(firstPort: topology.daxPort(slot: 0) + offset)
-        guard let region = topology.region(named: name) else { return sight }
-        if !region.zones.isEmpty { sight.zones = region.zones }
-        if withSlot { sight.freeSlot = self.freeSlot() }
-        sight.elsewhere = self.services.filter { $0.key != name }.flatMap(\.value.orders)
-        for cluster in self.keeper.clusters where cluster.plan.region == name {
+        var observation = DaxHostState(firstPort: topology.daxPort(slot: 0) + offset)
+        guard let region = topology.region(named: name) else { return observation }
+        if !region.zones.isEmpty { observation.zones = region.zones }
+        if withSlot { observation.freeSlot = self.freeSlot() }
+        observation.otherRegionClusters = self.services.filter { $0.key != name }.flatMap(\.value.desiredClusters)
+        for cluster in self.manager.clusters where cluster.plan.region == name {
             let plan = cluster.plan
-            sight.serving[plan.name] = cluster.nodes.filter(cluster.serves).map(\.node.place)
+            observation.serving[plan.name] = cluster.nodes.filter(cluster.isServing).map(\.node.index)
             guard plan.origin == .topology else { continue }
-            sight.declared = ClusterOrder(
+            observation.declared = DaxClusterSpec(
                 name: plan.name,
                 slot: topology.daxSlot(of: region),
-                nodes: plan.nodes.map { ClusterOrder.Node(place: $0.place, zone: $0.zone) },
-                lifetimes: Lifetimes(
+                nodes: plan.nodes.map { DaxClusterSpec.Node(position: $0.index, zone: $0.zone) },
+                lifetimes: DaxTTLs(
                     item: plan.settings.itemLifetime,
                     page: plan.settings.pageLifetime
                 )
             )
         }
-        return sight
+        return observation
     }
 
-    /// Nodes share their discovery port with whoever asks, so a clash would not show later.
+    /// Returns a slot whose ports are all free.
+    ///
+    /// Nodes bind their discovery port as shared, so a clash would go unnoticed later.
     private func freeSlot() -> Int? {
         let (topology, ports, offset) = self.layout()
         let taken =
             topology.presentRegions.map(topology.daxSlot)
-            + self.services.values.flatMap(\.orders).map(\.slot)
+            + self.services.values.flatMap(\.desiredClusters).map(\.slot)
         let reserved = Set(ports.all(topology).map { Int($0.port) })
         return Self.slots.first { slot in
             let first = topology.daxPort(slot: slot) + offset
             return !taken.contains(slot)
                 && (first..<first + DaxSettings.portsPerCluster).allSatisfy {
                     TopologyLimits.ports.contains($0) && !reserved.contains($0)
-                        && !isHeld(port: UInt16($0))
+                        && !hasListener(port: UInt16($0))
                 }
         }
     }

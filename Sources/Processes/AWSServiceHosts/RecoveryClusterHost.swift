@@ -12,7 +12,7 @@ import Primitives
     private struct Input: ServiceInput {
         let json: JSONValue
 
-        func refusal(of name: String, _ flaw: InputFlaw) -> ServiceFailure {
+        func rejection(of name: String, _ flaw: InputViolation) -> ServiceFailure {
             .invalid("\(name) is missing or not valid.")
         }
     }
@@ -23,13 +23,13 @@ import Primitives
     private static func arn(_ region: String) -> String { self.panel + "/routingcontrol/" + region }
 
     let signingName = "route53-recovery-cluster"
-    private let desk: RouteDesk
+    private let controller: RoutingController
 
-    init(_ desk: RouteDesk) { self.desk = desk }
+    init(_ controller: RoutingController) { self.controller = controller }
 
     func tick(now: WallTime) {}
 
-    func answer(_ call: ServiceCall) async -> ServiceReply {
+    func respond(to call: ServiceCall) async -> ServiceReply {
         do throws(ServiceFailure) {
             guard let json = call.json else {
                 throw .invalid("The request body is not a JSON object.")
@@ -49,7 +49,7 @@ import Primitives
         case "UpdateRoutingControlState": return try await self.update([input], input)
         case "UpdateRoutingControlStates":
             let name = "UpdateRoutingControlStateEntries"
-            let entries = try input.need(name, input[name]?.array)
+            let entries = try input.require(name, input[name]?.array)
             return try await self.update(entries.map { Input(json: $0) }, input)
         default: throw ServiceFailure("UnknownOperationException", "There is no \(operation).")
         }
@@ -61,7 +61,7 @@ import Primitives
         }
         let size = try input.value("MaxResults") { $0.int.flatMap { $0 > 0 ? $0 : nil } }
         let token = try input.text("NextToken", 1...8_096)
-        let regions = self.desk.regions.sorted()
+        let regions = self.controller.regions.sorted()
         guard let page = ServicePage(of: regions, after: token, size: size ?? 100, key: { $0 })
         else { throw .invalid("NextToken is not valid.") }
         let panel: JSONValue = [
@@ -74,7 +74,7 @@ import Primitives
     private func describe(_ region: String) -> JSONValue {
         [
             "RoutingControlArn": .string(Self.arn(region)), "RoutingControlName": .string(region),
-            "RoutingControlState": self.desk.controls.isOn(region) ? "On" : "Off",
+            "RoutingControlState": self.controller.controls.isOn(region) ? "On" : "Off",
         ]
     }
 
@@ -86,12 +86,12 @@ import Primitives
             let isOn = entry["RoutingControlState"]?.string.flatMap {
                 ["On": true, "Off": false][$0]
             }
-            states.append((try self.region(entry), try entry.need("RoutingControlState", isOn)))
+            states.append((try self.region(entry), try entry.require("RoutingControlState", isOn)))
         }
         let overridden = input.json.texts("SafetyRulesToOverride")
         if let other = overridden.first(where: { $0 != Self.rule }) { throw Self.notFound(other) }
-        do throws(RouteDesk.Refusal) {
-            _ = try await self.desk.set(states, overridesRule: !overridden.isEmpty)
+        do throws(RoutingController.Rejection) {
+            _ = try await self.controller.set(states, overridesRule: !overridden.isEmpty)
             return [:]
         } catch {
             switch error {
@@ -108,8 +108,8 @@ import Primitives
     }
 
     private func region(_ input: Input) throws(ServiceFailure) -> String {
-        let arn = try input.need("RoutingControlArn", input.text("RoutingControlArn", 1...255))
-        guard let region = self.desk.regions.first(where: { Self.arn($0) == arn }) else {
+        let arn = try input.require("RoutingControlArn", input.text("RoutingControlArn", 1...255))
+        guard let region = self.controller.regions.first(where: { Self.arn($0) == arn }) else {
             throw Self.notFound(arn)
         }
         return region

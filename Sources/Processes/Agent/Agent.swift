@@ -6,36 +6,36 @@ import Glibc
 import HTTPClient
 import Topology
 
-/// Keeps one node on its host: starts it, does to its process what faults ask, and ends with it.
+/// Runs one node on its host: starts it, applies process faults, and exits with it.
 ///
-/// It does not start a node again that has ended by itself: it ends too, and whatever runs it
-/// sees that, counts it and heals it.
+/// The agent does not restart a node that exits by itself. It exits too, so that its service
+/// manager sees the failure and restarts both.
 @MainLoop final class Agent {
-    /// The longest pause between steps; an order, a signal or the node's exit ends a pause early.
+    /// The longest pause between steps; a command, a signal or the node's exit ends a pause early.
     private static let pauseMilliseconds: (ready: UInt64, notReady: UInt64) = (500, 100)
     /// The minimum interval between polls of a ready node; the next step makes it about a second.
     private static let pollInterval: UInt64 = 900_000_000
-    /// The interval between attempts to have enough agents confirm the list of founders.
-    private static let meetingInterval: UInt64 = 2_000_000_000
+    /// The interval between attempts to have enough agents confirm the initial members.
+    private static let discoveryInterval: UInt64 = 2_000_000_000
 
     private let loop: EventLoop
     private let settings: AgentSettings
     private let http: HTTPClient
     private let sleeper: Sleeper
-    private let keeper: NodeKeeper
-    private let meeting: Meeting
-    private let starts: RegionStarts
+    private let nodeManager: AgentNodeManager
+    private let discovery: AgentDiscovery
+    private let starts: StartCountExchange
     private var folder: AgentFolder
-    private var obedience: Obedience
-    private var wish = AgentOrder.Wish.running
-    /// The meeting is over: the node may be started.
-    private var hasMet = false
-    private var isMeeting = false
+    private var lease: SupervisorLease
+    private var desiredState = AgentOrder.Wish.running
+    /// Whether cluster discovery has finished, so that the node may start.
+    private var hasDiscovered = false
+    private var isDiscovering = false
     private var resumedAt: UInt64?
-    /// How often it has undone faults by itself.
-    private var healings = 0
+    /// How often the agent has healed faults by itself.
+    private var selfHealCount = 0
     /// The requests that the node has yet to confirm.
-    private var owes = (heal: false, keys: false)
+    private var pendingRequests = (heal: false, keys: false)
     private var isReady = false
     private var nextPollAt: UInt64 = 0
     private var responses = ResponseCache(NodeAPI.changes)
@@ -49,18 +49,18 @@ import Topology
         self.http = HTTPClient(loop, keepsConnections: true)
         let sleeper = Sleeper(loop)
         self.sleeper = sleeper
-        self.keeper = NodeKeeper(log: folder.log, on: loop) { sleeper.wake() }
-        self.obedience = Obedience(patience: settings.patience)
-        self.meeting = Meeting(settings, on: loop)
-        self.starts = RegionStarts(settings, folder, self.http)
+        self.nodeManager = AgentNodeManager(log: folder.log, on: loop) { sleeper.wake() }
+        self.lease = SupervisorLease(timeout: settings.healTimeout)
+        self.discovery = AgentDiscovery(settings, on: loop)
+        self.starts = StartCountExchange(settings, folder, self.http)
     }
 
-    /// Returns when it is told to stop; throws when it cannot go on.
+    /// Runs until a stop signal arrives, or throws on a fatal error.
     func run() async throws(ClusterError) {
         let server: HTTPServer
         let router = self.makeRouter()
         do throws(LoopError) {
-            for signal in Inheritance.stopSignals {
+            for signal in InheritedProcessState.stopSignals {
                 try self.loop.onSignal(signal) {
                     self.isStopping = true
                     self.sleeper.wake()
@@ -72,13 +72,13 @@ import Topology
         } catch {
             throw ClusterError(error.description, hint: "")
         }
-        self.say("is listening on \(self.settings.address.text):\(self.settings.port)")
-        var nextMeetingAt: UInt64 = 0
-        while !self.isStopping, self.failure == nil, !self.keeper.hasFailed {
+        self.log("is listening on \(self.settings.address.text):\(self.settings.port)")
+        var nextDiscoveryAt: UInt64 = 0
+        while !self.isStopping, self.failure == nil, !self.nodeManager.hasFailed {
             await self.step()
-            if !self.meeting.isConfirmed, self.loop.now >= nextMeetingAt {
-                nextMeetingAt = self.loop.now + Self.meetingInterval
-                MainLoop.start { await self.meetAgain() }
+            if !self.discovery.isConfirmed, self.loop.now >= nextDiscoveryAt {
+                nextDiscoveryAt = self.loop.now + Self.discoveryInterval
+                MainLoop.start { await self.reconfirmMembership() }
             }
             let pause = Self.pauseMilliseconds
             let isSteady = self.isReady && self.failure == nil
@@ -86,145 +86,147 @@ import Topology
         }
         self.isStopping = true
         let hasServed = self.isReady
-        self.folder.show(isReady: false)
-        await self.keeper.end(inGoodOrder: true)
-        if hasServed { await self.starts.tell(self.folder) }
-        try? self.folder.noteData()
+        self.folder.updateReadyFile(isReady: false)
+        await self.nodeManager.stop(gracefully: true)
+        if hasServed { await self.starts.announceStart(of: self.folder) }
+        try? self.folder.recordDataIfPresent()
         server.close()
         if let failure = self.failure { throw ClusterError(failure, hint: "") }
-        guard self.keeper.hasFailed else { return self.say("stopped") }
+        guard self.nodeManager.hasFailed else { return self.log("stopped") }
         throw ClusterError(
-            "\(self.settings.node.name) exited: \(self.keeper.lastEnd ?? "?")",
+            "\(self.settings.node.name) exited: \(self.nodeManager.lastExit ?? "?")",
             hint: "Restart this agent, or configure its service manager to restart it."
         )
     }
 
-    private func say(_ text: String) { self.settings.say(text) }
+    private func log(_ text: String) { self.settings.log(text) }
 
     private func step() async {
-        if self.obedience.lapses(now: self.loop.now) {
-            self.say("lost contact with its supervisor and is healing all faults")
+        if self.lease.expireIfDue(now: self.loop.now) {
+            self.log("lost contact with its supervisor and is healing all faults")
             self.heal()
         }
-        // One that was made to forget waits until all others have forgotten too.
-        if !self.hasMet, !self.isMeeting, self.wish != .dead || self.folder.word.founders != nil {
-            await self.meet()
+        // An agent that was reset waits until all the others have been reset too.
+        if !self.hasDiscovered, !self.isDiscovering, self.desiredState != .dead || self.folder.identity.initialMembers != nil {
+            await self.discoverCluster()
         }
-        await self.settle()
-        self.keeper.passOnLog()
-        // It is tried again; the node's own writes tell of a full disk.
-        try? self.folder.noteData()
-        if self.isReady, Files.isGone(self.folder.data) {
+        await self.reconcileProcess()
+        self.nodeManager.forwardLog()
+        // The next step retries this, and the node's own writes report a full disk.
+        try? self.folder.recordDataIfPresent()
+        if self.isReady, Files.isMissing(self.folder.data) {
             self.failure = "\(self.folder.data) was deleted while its node was running"
         }
-        await self.tellNode()
+        await self.sendPendingRequests()
         guard !self.isReady || self.loop.now >= self.nextPollAt else { return }
         self.nextPollAt = self.loop.now + Self.pollInterval
-        await self.askNode()
-        if self.isReady { MainLoop.start { await self.starts.tell(self.folder) } }
+        await self.pollReadiness()
+        if self.isReady { MainLoop.start { await self.starts.announceStart(of: self.folder) } }
     }
 
-    private func meet() async {
-        let (word, hindrance) = (self.folder.word, self.meeting.hindrance)
-        let founding = await self.meeting.hold(as: self.report)
-        if self.meeting.hindrance != hindrance { self.say(self.meeting.hindrance) }
-        // It may have been told to forget in the meantime.
-        guard self.folder.word == word else { return }
+    private func discoverCluster() async {
+        let (identity, blocker) = (self.folder.identity, self.discovery.blocker)
+        let decision = await self.discovery.runRound(ownReport: self.report)
+        if self.discovery.blocker != blocker { self.log(self.discovery.blocker) }
+        // The agent may have been reset in the meantime.
+        guard self.folder.identity == identity else { return }
         do throws(FileError) {
-            switch founding {
-            case nil, .waits, .doubts, .foreign: return
-            case .founds(let list): try self.folder.join(list, hasBegun: false)
-            case .goesOn(let list): try self.folder.join(list, hasBegun: self.folder.hasBegun)
-            case .rejoins(let list):
-                self.say(
+            switch decision {
+            case nil, .waitForAgents, .noRegionQuorum, .foreign: return
+            case .bootstrap(let list): try self.folder.join(initialMembers: list, hasHadData: false)
+            case .resume(let list): try self.folder.join(initialMembers: list, hasHadData: self.folder.hasHadData)
+            case .rejoin(let list):
+                self.log(
                     "is rejoining with an empty disk: the node will be rebuilt from its region"
                 )
-                try self.folder.join(list, hasBegun: true)
+                try self.folder.join(initialMembers: list, hasHadData: true)
             }
-            // A copy of the time before its first start: its name has had data since.
-            if !self.folder.holdsData, self.meeting.lastStart(of: word.disk) > 0 {
-                try self.folder.becomeAnother()
+            // This disk's ID has had data, so the empty folder is a copy from before the first
+            // start.
+            if !self.folder.holdsData, self.discovery.lastStart(of: identity.disk) > 0 {
+                try self.folder.assignReplacementDiskID()
             }
-            self.hasMet = true
+            self.hasDiscovered = true
         } catch {
             self.failure = error.description
         }
     }
 
-    /// Ends a node that was started among too few to know that its list is not the cluster's.
-    private func meetAgain() async {
-        guard self.hasMet, !self.meeting.isConfirmed, !self.isMeeting else { return }
-        let word = self.folder.word
-        self.isMeeting = true
-        defer { self.isMeeting = false }
-        let founding = await self.meeting.hold(as: self.report)
-        guard self.folder.word == word else { return }
-        if case .goesOn(let list) = founding, list == word.founders { return }
-        guard founding != nil else { return }
-        self.say(
-            founding == .foreign
-                ? self.meeting.hindrance : "received the cluster's initial membership"
+    /// Repeats discovery for a node that started without a cluster-wide majority, and stops the
+    /// node if its initial members are wrong.
+    private func reconfirmMembership() async {
+        guard self.hasDiscovered, !self.discovery.isConfirmed, !self.isDiscovering else { return }
+        let identity = self.folder.identity
+        self.isDiscovering = true
+        defer { self.isDiscovering = false }
+        let decision = await self.discovery.runRound(ownReport: self.report)
+        guard self.folder.identity == identity else { return }
+        if case .resume(let list) = decision, list == identity.initialMembers { return }
+        guard decision != nil else { return }
+        self.log(
+            decision == .foreign
+                ? self.discovery.blocker : "received the cluster's initial membership"
         )
-        self.hasMet = false
-        await self.keeper.end(inGoodOrder: true)
+        self.hasDiscovered = false
+        await self.nodeManager.stop(gracefully: true)
     }
 
     // MARK: The node
 
-    /// Makes the process what is wished, as far as that can be now.
-    private func settle() async {
-        if self.wish == .dead { await self.keeper.end(inGoodOrder: false) }
-        let mayStart = self.hasMet && !self.keeper.isDamaged && !self.keeper.hasFailed
-        if self.wish != .dead, self.keeper.process == nil, mayStart, !self.isStopping {
+    /// Moves the node's process toward the desired state, as far as is possible now.
+    private func reconcileProcess() async {
+        if self.desiredState == .dead { await self.nodeManager.stop(gracefully: false) }
+        let mayStart = self.hasDiscovered && !self.nodeManager.hasCorruptData && !self.nodeManager.hasFailed
+        if self.desiredState != .dead, self.nodeManager.process == nil, mayStart, !self.isStopping {
             do throws(LoopError) {
-                try? self.folder.noteData()
-                let (origin, disk) = (self.meeting.origin, self.folder.word.disk)
-                let last = self.meeting.lastStart(of: disk)
-                try self.keeper.start(
-                    self.settings.nodeWords(in: self.folder, origin: origin, lastStart: last)
+                try? self.folder.recordDataIfPresent()
+                let (origin, disk) = (self.discovery.origin, self.folder.identity.disk)
+                let last = self.discovery.lastStart(of: disk)
+                try self.nodeManager.start(
+                    self.settings.nodeArguments(in: self.folder, origin: origin, lastStart: last)
                 )
-                self.resumedAt = self.folder.hasBegun ? self.loop.now + origin : nil
+                self.resumedAt = self.folder.hasHadData ? self.loop.now + origin : nil
             } catch {
                 self.failure = error.description
             }
         }
-        self.keeper.set(isFrozen: self.wish == .frozen && !self.isStopping)
-        if self.keeper.process?.isFrozen != false { self.set(isReady: false) }
+        self.nodeManager.set(isFrozen: self.desiredState == .frozen && !self.isStopping)
+        if self.nodeManager.process?.isFrozen != false { self.set(isReady: false) }
     }
 
     private func set(isReady: Bool) {
         self.isReady = isReady
-        self.folder.show(isReady: isReady)
+        self.folder.updateReadyFile(isReady: isReady)
     }
 
-    private func askNode() async {
-        guard let process = self.keeper.process, !process.isFrozen else { return }
+    private func pollReadiness() async {
+        guard let process = self.nodeManager.process, !process.isFrozen else { return }
         let port = self.settings.clientPort
         // Unlike its status, a node's change counters cost little while it is idle.
         let request = NodeAPI.changes.request(port: port, timeoutMilliseconds: 1_000)
         let result = await self.http.send(request)
         let status = self.responses.response(result, port: port)
-        guard self.keeper.process == process else { return }
+        guard self.nodeManager.process == process else { return }
         self.set(isReady: status?.ready == true && status?.disk == "ok")
     }
 
-    private func tellNode() async {
-        guard self.keeper.process?.isFrozen == false else { return }
+    private func sendPendingRequests() async {
+        guard self.nodeManager.process?.isFrozen == false else { return }
         let port = self.settings.clientPort
-        if self.owes.heal {
-            self.owes.heal = false
-            if await self.http.call(NodeAPI.heal, port: port) == nil { self.owes.heal = true }
-            self.healings += 1
+        if self.pendingRequests.heal {
+            self.pendingRequests.heal = false
+            if await self.http.call(NodeAPI.heal, port: port) == nil { self.pendingRequests.heal = true }
+            self.selfHealCount += 1
         }
-        guard self.owes.keys else { return }
-        self.owes.keys = false
-        if await self.http.call(NodeAPI.reloadKeys, port: port) == nil { self.owes.keys = true }
+        guard self.pendingRequests.keys else { return }
+        self.pendingRequests.keys = false
+        if await self.http.call(NodeAPI.reloadKeys, port: port) == nil { self.pendingRequests.keys = true }
     }
 
     private func heal() {
-        self.wish = .running
-        // A process that starts knows of no fault.
-        if self.keeper.process != nil { self.owes.heal = true }
+        self.desiredState = .running
+        // A new process starts without faults, so only a running one needs healing.
+        if self.nodeManager.process != nil { self.pendingRequests.heal = true }
     }
 
     // MARK: The supervisor
@@ -232,13 +234,13 @@ import Topology
     private var report: AgentReport {
         var report = AgentReport()
         (report.shape, report.file) = (self.settings.shape, self.settings.fileDigest)
-        (report.disk, report.founders) = (self.folder.word.disk, self.folder.word.founders)
-        (report.nodeProcess, report.isDamaged) = (self.keeper.process, self.keeper.isDamaged)
-        let absence = self.hasMet ? self.keeper.lastEnd : "its agent " + self.meeting.hindrance
-        report.absence = self.keeper.process == nil ? absence : nil
-        report.healings = self.healings
-        (report.clockNs, report.wallNs) = (self.loop.now + self.meeting.origin, TimeText.now)
-        (report.isClockSet, report.keysAtNs) = (self.meeting.isClockSet, self.folder.keys.savedAt)
+        (report.disk, report.founders) = (self.folder.identity.disk, self.folder.identity.initialMembers)
+        (report.nodeProcess, report.isDamaged) = (self.nodeManager.process, self.nodeManager.hasCorruptData)
+        let absence = self.hasDiscovered ? self.nodeManager.lastExit : "its agent " + self.discovery.blocker
+        report.absence = self.nodeManager.process == nil ? absence : nil
+        report.healings = self.selfHealCount
+        (report.clockNs, report.wallNs) = (self.loop.now + self.discovery.origin, TimeText.now)
+        (report.isClockSet, report.keysAtNs) = (self.discovery.isClockSet, self.folder.keys.savedAt)
         (report.starts, report.resumedAtNs) = (self.starts.known.json, self.resumedAt)
         return report
     }
@@ -247,67 +249,67 @@ import Topology
         var router = Router()
         router.add(AgentAPI.report) { _, _ in self.report }
         router.add(AgentAPI.keys) { _, _ in self.folder.keys }
-        router.add(AgentAPI.noteStart) { (start, _) throws(APIError) in try self.starts.take(start)
+        router.add(AgentAPI.recordStart) { (start, _) throws(APIError) in try self.starts.recordPeerStart(start)
         }
         let invalid = APIError(400, "cannot parse the command; check that the Atoll versions match")
-        router.add(AgentAPI.order, invalid: { _ in invalid }) { (order, _) async throws(APIError) in
-            try await self.take(order)
+        router.add(AgentAPI.order, invalid: { _ in invalid }) { (command, _) async throws(APIError) in
+            try await self.handleCommand(command)
         }
         return router
     }
 
-    private func take(_ order: AgentOrder) async throws(APIError) -> AgentReport {
-        guard order.shape == self.settings.shape else {
-            throw APIError(409, AgentReport.otherShape)
+    private func handleCommand(_ command: AgentOrder) async throws(APIError) -> AgentReport {
+        guard command.shape == self.settings.shape else {
+            throw APIError(409, AgentReport.topologyMismatch)
         }
         var problem: String?
-        switch self.obedience.take(order, now: self.loop.now) {
-        case .refuse(let other): throw APIError(409, AgentReport.otherSupervisor + other)
-        // Its wish is void, but a deed is asked only once.
-        case .overtaken: if order.wish == self.wish { problem = await self.carryOut(order) }
-        case .obey:
-            if order.wish != self.wish {
-                self.say("received a new desired state for its node: \(order.wish.rawValue)")
+        switch self.lease.admit(command, now: self.loop.now) {
+        case .reject(let other): throw APIError(409, AgentReport.otherSupervisor + other)
+        // Ignore its outdated desired state, but still run its action, which is sent only once.
+        case .outdated: if command.wish == self.desiredState { problem = await self.execute(command) }
+        case .accept:
+            if command.wish != self.desiredState {
+                self.log("received a new desired state for its node: \(command.wish.rawValue)")
             }
-            self.wish = order.wish
-            // Its supervisor tells the node itself what is in force.
-            if self.owes.heal { self.healings += 1 }
-            self.owes.heal = false
-            problem = await self.carryOut(order)
+            self.desiredState = command.wish
+            // The supervisor sends the active faults to the node itself.
+            if self.pendingRequests.heal { self.selfHealCount += 1 }
+            self.pendingRequests.heal = false
+            problem = await self.execute(command)
         }
         self.sleeper.wake()
         var report = self.report
-        // Only other agents need the founders and the starts.
+        // Only other agents need the initial members and the start counts.
         (report.founders, report.starts, report.error) = (nil, nil, problem)
         return report
     }
 
-    /// - Returns: what it could not do, to follow "its agent".
-    private func carryOut(_ order: AgentOrder) async -> String? {
-        if order.deed == .detach {
-            self.say("was detached from its supervisor and is healing all faults")
+    /// Executes a command, and returns any failure as a phrase to follow "its agent".
+    private func execute(_ command: AgentOrder) async -> String? {
+        if command.deed == .detach {
+            self.log("was detached from its supervisor and is healing all faults")
             self.heal()
         }
-        if order.deed != nil { self.keeper.isDamaged = false }
-        await self.settle()
+        if command.deed != nil { self.nodeManager.hasCorruptData = false }
+        await self.reconcileProcess()
         do throws(FileError) {
-            if order.deed == .detach { await self.tellNode() }
-            guard order.deed == .erase || order.deed == .forget else {
-                guard let keys = order.keys, keys.savedAt > self.folder.keys.savedAt else {
+            if command.deed == .detach { await self.sendPendingRequests() }
+            guard command.deed == .erase || command.deed == .forget else {
+                guard let keys = command.keys, keys.savedAt > self.folder.keys.savedAt else {
                     return nil
                 }
-                try self.folder.keep(keys)
-                self.owes.keys = true
+                try self.folder.saveKeys(keys)
+                self.pendingRequests.keys = true
                 return nil
             }
-            guard self.keeper.process == nil else {
+            guard self.nodeManager.process == nil else {
                 return "cannot delete the data of a running node"
             }
-            self.say("is deleting the data of its node")
+            self.log("is deleting the data of its node")
             try self.folder.erase()
-            guard order.deed == .forget else { return nil }
-            try self.folder.forget()
-            self.hasMet = false
+            guard command.deed == .forget else { return nil }
+            try self.folder.resetIdentity()
+            self.hasDiscovered = false
             return nil
         } catch {
             return error.description

@@ -4,10 +4,10 @@ import Glibc
 import TLS
 import Topology
 
-/// `atoll agent`: what systemd, Compose or Kubernetes run on a host, once for each node.
+/// The `atoll agent` command, which systemd, Compose or Kubernetes runs once per node.
 public enum AgentCommand {
-    public static let all = CommandSpec.all(
-        in: """
+    public static let all = CommandSpec.parse(
+        """
             agent: run one node on this host, for a remote "atoll up --attach"
             TOPOLOGY: a file with 'hosts', the same on every host; \(HostsKey.variable) is the key
             --node NAME: the node to run
@@ -28,21 +28,21 @@ public enum AgentCommand {
             throw ClusterError("an agent requires a data directory", hint: "Specify --data FOLDER.")
         }
         raiseFileDescriptorLimit()
-        // What only the key may read over the network is no other user's to read here.
+        // The key protects the data on the network, so keep it from other local users too.
         umask(0o077)
-        let failure = try MainLoop.run { await self.keep(settings, in: path, on: $0) }
+        let failure = try MainLoop.run { await self.runAgent(settings, in: path, on: $0) }
         if let failure { throw failure }
-        return ExitCode.done
+        return ExitCode.success
     }
 
-    /// - Returns: why it has ended, unless it was told to.
-    @MainLoop private static func keep(
+    /// Runs the agent, and returns its error, or nil after a requested stop.
+    @MainLoop private static func runAgent(
         _ settings: AgentSettings,
         in path: String,
         on loop: EventLoop
     ) async -> ClusterError? {
         do throws(TLSError) {
-            loop.hostBook = try HostsKey.book(of: settings.hosts, listensAt: settings.address)
+            loop.hostDirectory = try HostsKey.hostDirectory(of: settings.hosts, listensAt: settings.address)
         } catch {
             return ClusterError(error.message, hint: "")
         }

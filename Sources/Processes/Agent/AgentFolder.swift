@@ -6,89 +6,88 @@ import JSON
 import KMSService
 import Topology
 
-/// All that an agent keeps on its host's disk.
+/// The files that an agent keeps on its host.
 ///
-/// ```
-/// data/            the node's
-/// disk.json        whose folder it is, the name of this disk, and the cluster's founders
-/// topology.yaml    what the agent was started with, for the node
-/// charter, services/kms.json    as in a cluster's directory
-/// starts.json      how often the other nodes of its region were started
-/// node.log         what the node has printed lately
-/// ready            is there while the node serves
-/// ```
+/// - `data/`: the node's data directory
+/// - `disk.json`: the folder's owner, the disk's ID and the cluster's initial members
+/// - `topology.yaml`: the agent's topology, for the node to read
+/// - `charter`, `services/kms.json`: the membership and KMS keys, as in a cluster's directory
+/// - `starts.json`: the start counts of the region's other nodes
+/// - `node.log`: the node's recent output
+/// - `ready`: exists while the node serves
 struct AgentFolder {
     let path: String
-    /// Cluster and node.
+    /// The names of the node and the cluster that own the folder.
     private let owner: String
     private let shape: String
-    private(set) var word: Founding.Word
-    /// A node has had data here: if there are none, they are lost.
-    private(set) var hasBegun = false
-    /// Those of KMS.
+    private(set) var identity: BootstrapDecision.DiskIdentity
+    /// Whether the node has ever had data, so that missing data means a lost disk.
+    private(set) var hasHadData = false
+    /// The KMS keys.
     private(set) var keys = SavedKeys()
 
     private var directory: ClusterDirectory { ClusterDirectory(path: self.path) }
     private var diskFile: String { self.path + "/disk.json" }
-    private var keysFile: String { "\(self.directory.services)/\(RegionKeys.shelfName).json" }
+    private var keysFile: String { "\(self.directory.services)/\(RegionKeys.storeName).json" }
     var data: String { self.path + "/data" }
     var log: String { self.path + "/node.log" }
     var topologyFile: String { self.directory.topologyFile }
-    var charterFile: String { self.directory.charterFile }
+    var membershipFile: String { self.directory.membershipFile }
 
-    /// Files that a first start leaves before it has made anything do not count.
+    /// Whether the node has data; leftovers of an incomplete first start do not count.
     var holdsData: Bool { Files.exists(self.data + "/identity") }
 
-    /// How often the data were started and stopped.
-    var start: UInt32? { StartLedger.number(in: self.data) }
+    /// The number of starts and stops that the data directory records.
+    var startCount: UInt32? { StartLedger.storedStartNumber(in: self.data) }
 
-    /// Takes the folder for as long as this process lives, and makes what is missing.
+    /// Locks the folder until this process exits, and creates any missing files.
     init(_ path: String, for node: String, of topology: Topology, text: [UInt8])
         throws(ClusterError)
     {
         self.path = Files.absolute(path)
         self.owner = "\(node) of \(topology.name)"
-        self.word = Founding.Word(disk: randomName())
-        self.shape = AgentReport.shape(of: topology)
+        self.identity = BootstrapDecision.DiskIdentity(disk: randomName())
+        self.shape = AgentReport.topologyDigest(of: topology)
         try self.lock()
         try self.read()
         do throws(FileError) {
             try self.save()
-            try Files.keep(text, in: self.topologyFile)
-            let charter = Charter(founding: topology, cluster: topology.name)
-            try Files.keep(Array(charter.text.utf8), in: self.charterFile)
+            try Files.writeDurably(text, to: self.topologyFile)
+            let membership = ClusterMembership(bootstrapping: topology, cluster: topology.name)
+            try Files.writeDurably(Array(membership.text.utf8), to: self.membershipFile)
         } catch {
-            throw ClusterError(error.description, hint: Self.elsewhere)
+            throw ClusterError(error.description, hint: Self.ownFolderHint)
         }
         self.keys = SavedKeys((try? JSONValue(parsing: Files.read(self.keysFile))) ?? [:])
-        self.show(isReady: false)
+        self.updateReadyFile(isReady: false)
     }
 
-    private static let elsewhere = "Give each agent its own writable directory: --data FOLDER"
+    private static let ownFolderHint = "Give each agent its own writable directory: --data FOLDER"
 
     private func lock() throws(ClusterError) {
         do throws(FileError) {
             try Files.createDirectory(self.path)
         } catch {
-            throw ClusterError(error.description, hint: Self.elsewhere)
+            throw ClusterError(error.description, hint: Self.ownFolderHint)
         }
-        // Never closed.
+        // The descriptor stays open to hold the lock.
         let folder = open(self.path, O_RDONLY | O_DIRECTORY | O_CLOEXEC)
         guard flock(folder, LOCK_EX | LOCK_NB) != 0, errno == EWOULDBLOCK else { return }
-        throw ClusterError("another agent is using \(self.path)", hint: Self.elsewhere)
+        throw ClusterError("another agent is using \(self.path)", hint: Self.ownFolderHint)
     }
 
     private mutating func read() throws(ClusterError) {
         let saved = try? JSONValue(parsing: Files.read(self.diskFile))
-        // Others may have founded the cluster with this name, unheard.
+        // Keep the disk ID: other agents may have bootstrapped the cluster with it, unknown to this
+        // one.
         if saved?["owner"]?.string == self.owner, let disk = saved?["disk"]?.string {
-            self.word.disk = disk
+            self.identity.disk = disk
         }
-        // Before it knows of that, nothing binds.
-        if let saved, let disk = saved["disk"]?.string, let founders = saved["founders"]?.array {
+        // The folder is bound to a node and topology only once it records the initial members.
+        if let saved, let disk = saved["disk"]?.string, let initialMembers = saved["founders"]?.array {
             guard saved["owner"]?.string == self.owner else {
                 let other = saved["owner"]?.string ?? "another node"
-                throw ClusterError("\(self.path) belongs to \(other)", hint: Self.elsewhere)
+                throw ClusterError("\(self.path) belongs to \(other)", hint: Self.ownFolderHint)
             }
             guard saved["shape"]?.string == self.shape else {
                 throw ClusterError(
@@ -98,75 +97,75 @@ struct AgentFolder {
                         + "directories of all agents, which erases all data."
                 )
             }
-            self.word = Founding.Word(disk: disk, founders: founders.map { $0.string ?? "" })
-            self.hasBegun = saved["hasBegun"]?.bool ?? true
+            self.identity = BootstrapDecision.DiskIdentity(disk: disk, initialMembers: initialMembers.map { $0.string ?? "" })
+            self.hasHadData = saved["hasBegun"]?.bool ?? true
         }
         guard self.holdsData else { return }
-        self.hasBegun = true
-        // Data show that there is a cluster, whoever has founded it.
-        self.word.founders = self.word.founders ?? []
+        self.hasHadData = true
+        // Existing data proves that a cluster exists, even if its initial members are unknown.
+        self.identity.initialMembers = self.identity.initialMembers ?? []
     }
 
     private func save() throws(FileError) {
         var json: JSONValue = [
             "owner": .string(self.owner), "shape": .string(self.shape),
-            "disk": .string(self.word.disk), "hasBegun": .bool(self.hasBegun),
+            "disk": .string(self.identity.disk), "hasBegun": .bool(self.hasHadData),
         ]
-        json["founders"] = self.word.founders.map { .array($0.map { .string($0) }) }
-        try Files.keep(json.serialized(), in: self.diskFile)
+        json["founders"] = self.identity.initialMembers.map { .array($0.map { .string($0) }) }
+        try Files.writeDurably(json.serialized(), to: self.diskFile)
     }
 
-    /// Nothing has changed when it throws.
-    private mutating func change(_ body: (inout AgentFolder) -> Void) throws(FileError) {
+    /// Applies and saves a change, or changes nothing if saving fails.
+    private mutating func updateAndSave(_ body: (inout AgentFolder) -> Void) throws(FileError) {
         var changed = self
         body(&changed)
         try changed.save()
         self = changed
     }
 
-    mutating func join(_ founders: [String], hasBegun: Bool) throws(FileError) {
-        try self.change { ($0.word.founders, $0.hasBegun) = (founders, hasBegun) }
+    mutating func join(initialMembers: [String], hasHadData: Bool) throws(FileError) {
+        try self.updateAndSave { ($0.identity.initialMembers, $0.hasHadData) = (initialMembers, hasHadData) }
     }
 
-    /// Notices that the node has made its data.
-    mutating func noteData() throws(FileError) {
-        if !self.hasBegun, self.holdsData { try self.change { $0.hasBegun = true } }
+    /// Records that the node has created its data, if it has.
+    mutating func recordDataIfPresent() throws(FileError) {
+        if !self.hasHadData, self.holdsData { try self.updateAndSave { $0.hasHadData = true } }
     }
 
-    /// Deletes the node's data in one step: an interruption leaves no half of them.
+    /// Deletes the node's data atomically.
     mutating func erase() throws(FileError) {
-        // A disk that is full has room only afterwards.
-        try? self.noteData()
-        self.hasBegun = self.hasBegun || self.holdsData
+        // This may fail on a full disk, which has room only after the deletion.
+        try? self.recordDataIfPresent()
+        self.hasHadData = self.hasHadData || self.holdsData
         try self.directory.discard(self.data)
-        // A founder that has not begun keeps its name.
-        if self.hasBegun { try self.becomeAnother() }
+        // An initial member that has never had data keeps its disk ID.
+        if self.hasHadData { try self.assignReplacementDiskID() }
     }
 
-    /// Makes an empty disk one that has taken a lost one's place, and whose starts count anew.
-    mutating func becomeAnother() throws(FileError) {
-        try self.change { ($0.word.disk, $0.hasBegun) = (randomName(), true) }
+    /// Gives an empty disk a new ID as a lost disk's replacement, which restarts its start count.
+    mutating func assignReplacementDiskID() throws(FileError) {
+        try self.updateAndSave { ($0.identity.disk, $0.hasHadData) = (randomName(), true) }
     }
 
-    /// Makes an erased disk one that has never been in a cluster.
-    mutating func forget() throws(FileError) {
-        try self.keep(SavedKeys())
-        try self.change { ($0.word, $0.hasBegun) = (Founding.Word(disk: randomName()), false) }
+    /// Resets an erased disk, as if it had never belonged to a cluster.
+    mutating func resetIdentity() throws(FileError) {
+        try self.saveKeys(SavedKeys())
+        try self.updateAndSave { ($0.identity, $0.hasHadData) = (BootstrapDecision.DiskIdentity(disk: randomName()), false) }
     }
 
-    mutating func keep(_ keys: SavedKeys) throws(FileError) {
+    mutating func saveKeys(_ keys: SavedKeys) throws(FileError) {
         try Files.createDirectory(self.directory.services)
-        try Files.keep(keys.json.serialized(), in: self.keysFile)
+        try Files.writeDurably(keys.json.serialized(), to: self.keysFile)
         self.keys = keys
     }
 
-    /// For whoever watches without a key, as the probes of Kubernetes do.
-    func show(isReady: Bool) {
+    /// Publishes readiness as a file, for observers without the key, such as Kubernetes probes.
+    func updateReadyFile(isReady: Bool) {
         let file = self.path + "/ready"
         guard Files.exists(file) != isReady else { return }
         try? isReady ? Files.write([], to: file) : Files.remove(file)
     }
 }
 
-/// A name that nobody else gives.
+/// Returns a random, practically unique name.
 func randomName() -> String { String(UInt64.random(in: 0 ... .max), radix: 36) }

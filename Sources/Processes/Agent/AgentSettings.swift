@@ -4,15 +4,15 @@ import EventLoop
 import Primitives
 import Topology
 
-/// What `atoll agent` is told.
+/// The options of `atoll agent`.
 struct AgentSettings: Sendable {
     let topology: Topology
     let text: [UInt8]
     let node: Topology.Node
     let portOffset: Int
     let address: ListenAddress
-    /// How long faults hold without a word of their supervisor.
-    let patience: Nanoseconds
+    /// How long faults stay active without contact from the supervisor.
+    let healTimeout: Nanoseconds
     let shape: String
     let fileDigest: String
 
@@ -26,25 +26,25 @@ struct AgentSettings: Sendable {
             )
         }
         self.text = source.bytes
-        self.shape = AgentReport.shape(of: self.topology)
+        self.shape = AgentReport.topologyDigest(of: self.topology)
         self.fileDigest = source.digest
         self.node = try Self.node(command, self.topology)
-        self.address = try Self.value("--listen", command, "0.0.0.0", ListenAddress.init)
-        self.patience = try Self.value("--heal-after", command, "60s") { text in
+        self.address = try Self.parseOption("--listen", of: command, default: "0.0.0.0", ListenAddress.init)
+        self.healTimeout = try Self.parseOption("--heal-after", of: command, default: "60s") { text in
             (try? Quantity.duration(text)).flatMap { $0 >= .seconds(1) ? $0 : nil }
         }
         let ports = self.topology.hosts(portOffset: 0).keys
-        self.portOffset = try Self.value("--port-offset", command, "0") { text in
+        self.portOffset = try Self.parseOption("--port-offset", of: command, default: "0") { text in
             Int32(text).map(Int.init).flatMap { offset in
                 ports.allSatisfy { TopologyLimits.ports.contains(Int($0) + offset) } ? offset : nil
             }
         }
     }
 
-    private static func value<Value>(
+    private static func parseOption<Value>(
         _ option: String,
-        _ command: ParsedCommand,
-        _ standard: String,
+        of command: ParsedCommand,
+        default standard: String,
         _ read: (String) -> Value?
     ) throws(ClusterError) -> Value {
         let text = command.value(option) ?? standard
@@ -61,50 +61,50 @@ struct AgentSettings: Sendable {
         -> Topology.Node
     {
         let (name, host) = (command.value("--node"), command.value("--host"))
-        let meant = topology.nodes.filter {
+        let matching = topology.nodes.filter {
             name ?? $0.name == $0.name && host ?? $0.host == $0.host
         }
-        guard meant.count != 1 else { return meant[0] }
-        let asked = [name.map { "is named \($0)" }, host.map { "has the host \($0)" }]
+        guard matching.count != 1 else { return matching[0] }
+        let criteria = [name.map { "is named \($0)" }, host.map { "has the host \($0)" }]
             .compactMap { $0 }.joined(separator: " and ")
-        let choice = (meant.isEmpty ? topology.nodes : meant).prefix(9).map(\.name)
+        let choice = (matching.isEmpty ? topology.nodes : matching).prefix(9).map(\.name)
         throw ClusterError(
-            meant.isEmpty
-                ? "no node of \(topology.path) \(asked)"
+            matching.isEmpty
+                ? "no node of \(topology.path) \(criteria)"
                 : "an agent runs one node, but several nodes match",
             hint: "Specify --node with one of: \(choice.joined(separator: ", "))"
         )
     }
 
     /// Prints a line of the agent's log.
-    func say(_ text: String) {
-        Console().print("\(TimeText.moment(TimeText.now)) agent of \(self.node.name) \(text)\n")
+    func log(_ text: String) {
+        Console().print("\(TimeText.localTime(TimeText.now)) agent of \(self.node.name) \(text)\n")
     }
 
-    private func moved(_ port: UInt16) -> UInt16 { UInt16(Int(port) + self.portOffset) }
+    private func withOffset(_ port: UInt16) -> UInt16 { UInt16(Int(port) + self.portOffset) }
 
-    var port: UInt16 { self.moved(self.node.agentPort) }
-    var clientPort: UInt16 { self.moved(self.node.clientPort) }
-    var agentPorts: [UInt16] { self.topology.nodes.map { self.moved($0.agentPort) } }
-    /// The nodes of its region, its own among them.
+    var port: UInt16 { self.withOffset(self.node.agentPort) }
+    var clientPort: UInt16 { self.withOffset(self.node.clientPort) }
+    var agentPorts: [UInt16] { self.topology.nodes.map { self.withOffset($0.agentPort) } }
+    /// The indexes of the nodes in the agent's region, including its own.
     var region: [Int] { self.topology.region(self.node.region).nodes.map { Int($0.index) } }
 
-    /// Whom the agent talks to; its node is on its own host, whatever others call that.
+    /// The host of each port that the agent calls; its own node uses a local address.
     var hosts: [UInt16: String] {
         var hosts = self.topology.hosts(portOffset: self.portOffset)
         for port in [self.port, self.clientPort] {
-            hosts[port] = (self.address.isEvery ? .loopback : self.address).text
+            hosts[port] = (self.address.isWildcard ? .loopback : self.address).text
         }
         return hosts
     }
 
-    func nodeWords(in folder: AgentFolder, origin: UInt64, lastStart: UInt32) -> [String] {
+    func nodeArguments(in folder: AgentFolder, origin: UInt64, lastStart: UInt32) -> [String] {
         [
             "node", "--topology", folder.topologyFile, "--node", self.node.name, "--data",
-            folder.data, "--cluster", self.topology.name, "--charter", folder.charterFile,
+            folder.data, "--cluster", self.topology.name, "--charter", folder.membershipFile,
             "--port-offset", "\(self.portOffset)", "--listen", self.address.text, "--clock-origin",
-            "\(origin)", "--founding", folder.word.founders?.first ?? "lost", "--last-start",
+            "\(origin)", "--founding", folder.identity.initialMembers?.first ?? "lost", "--last-start",
             "\(lastStart)", "--die-with-parent",
-        ] + (folder.hasBegun ? [] : ["--bootstrap"])
+        ] + (folder.hasHadData ? [] : ["--bootstrap"])
     }
 }

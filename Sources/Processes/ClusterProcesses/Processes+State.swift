@@ -19,7 +19,7 @@ extension Processes {
         state.gatewayPort = self.cluster.ports.gateway
         state.gatewayPid = self.gateway.pid
         state.portOffset = self.cluster.options.portOffset
-        state.topology = Files.withoutLinks(self.cluster.topology.path)
+        state.topology = Files.resolvingSymlinks(self.cluster.topology.path)
         state.regions = self.cluster.topology.presentRegions.map {
             ClusterState.Region(name: $0.name, port: self.cluster.ports.regions[Int($0.id.rank)])
         }
@@ -44,12 +44,12 @@ extension Processes {
 
     /// Writes `cluster.json`, by which commands find the cluster.
     public func writeState() throws(ClusterError) {
-        guard !self.cluster.store.hasLostDirectory else { throw self.cluster.store.lossOfDirectory }
+        guard !self.cluster.store.hasLostDirectory else { throw self.cluster.store.directoryLostError }
         let state = self.state
         let text = self.serializedState.flatMap { $0.state == state ? $0.text : nil } ?? state.text
         self.serializedState = (state, text)
         do throws(FileError) {
-            try self.cluster.store.keep(text, at: self.cluster.directory.stateFile)
+            try self.cluster.store.writeIfChanged(text, at: self.cluster.directory.stateFile)
         } catch {
             throw ClusterError(error)
         }
@@ -66,7 +66,7 @@ extension Processes {
             self.isStateSaved = true
         } catch {
             if self.isStateSaved, self.cluster.run.failure == nil {
-                self.cluster.say(self.cluster.style.yellow("warning: ") + error.message)
+                self.cluster.logLine(self.cluster.style.yellow("warning: ") + error.message)
             }
             self.isStateSaved = false
         }

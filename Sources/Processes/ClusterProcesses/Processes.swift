@@ -22,17 +22,17 @@ import UserText
     public let cluster: ClusterContext
     /// The nodes by ID, including removed ones.
     public private(set) var nodes: [NodeProcess]
-    public var programs: ProgramChoice
+    public var programs: NodeBinarySelection
     public var starts: StartLedger
     /// Without a desired state, no fault is active.
     public weak var desiredState: (any DesiredState)?
-    public private(set) lazy var gateway = self.makeGatewayKeeper()
-    public private(set) lazy var dax = self.makeDaxKeeper()
+    public private(set) lazy var gateway = self.makeGatewayManager()
+    public private(set) lazy var dax = self.makeDaxManager()
     /// Nil unless the nodes run on other hosts.
-    public private(set) lazy var hosts = self.cluster.file.hasHosts ? HostDesk(of: self) : nil
-    public private(set) lazy var briefing = Briefing(of: self)
+    public private(set) lazy var hosts = self.cluster.file.hasHosts ? RemoteHostController(of: self) : nil
+    public private(set) lazy var reloader = MembershipReloader(of: self)
     /// Lazy, because it reads the cluster's directory, which the start must prepare first.
-    public private(set) lazy var routes = RouteDesk(of: self)
+    public private(set) lazy var routes = RoutingController(of: self)
     var isStateSaved = true
     /// The last state that was serialized, which is checked against its file every second.
     var serializedState: (state: ClusterState, text: [UInt8])?
@@ -40,7 +40,7 @@ import UserText
     public init(_ cluster: ClusterContext) {
         self.cluster = cluster
         self.starts = StartLedger(cluster.directory)
-        self.programs = ProgramChoice(cluster.directory, origin: cluster.options.program)
+        self.programs = NodeBinarySelection(cluster.directory, origin: cluster.options.program)
         self.nodes = cluster.topology.nodes.map {
             NodeProcess($0, of: cluster.topology, cluster.ports)
         }
@@ -49,10 +49,10 @@ import UserText
     /// The nodes that have not been removed.
     public var members: [NodeProcess] { self.nodes.filter { !$0.isGone } }
     public var plan: FaultPlan { self.desiredState?.plan ?? FaultPlan(self.cluster.topology) }
-    public var regionQuestions: RegionQuestions { RegionQuestions(processes: self) }
+    public var regionClient: DirectRegionClient { DirectRegionClient(processes: self) }
 
     /// Adds the nodes that have joined the topology, and kills those that have left it.
-    public func followTopology() {
+    public func applyTopology() {
         let topology = self.cluster.topology
         for (process, node) in zip(self.nodes, topology.nodes) {
             if node.isGone, !process.isGone { self.programs.forget(process.name) }
@@ -68,24 +68,24 @@ import UserText
     }
 
     /// Runs the DAX clusters that the topology declares.
-    public func keepDeclaredDax() {
-        self.dax.keep(DaxPlan.declared(self.cluster.topology, self.cluster.ports), from: .topology)
+    public func runDeclaredDaxClusters() {
+        self.dax.setPlans(DaxPlan.declared(self.cluster.topology, self.cluster.ports), from: .topology)
     }
 
-    private func makeDaxKeeper() -> DaxKeeper {
-        let surroundings = DaxKeeper.Surroundings(
+    private func makeDaxManager() -> DaxProcessManager {
+        let dependencies = DaxProcessManager.Dependencies(
             folder: self.cluster.directory.dax,
             isClosedInside: self.cluster.store.locks.isClosedInside,
             program: { [unowned self] () throws(ClusterError) in
                 try self.cluster.store.prepareFiles()
                 return try self.programs.file(toStart: .own)
             },
-            hold: { [unowned self] in self.plan.dax.effect(on: $0) },
-            left: { [unowned self] in self.desiredState?.daxNodeDidLeave($0.name) },
-            note: { [unowned self] in self.cluster.note(Escape.terminal($0, max: .max), .node) },
-            changed: { [unowned self] in self.saveState() }
+            faultEffect: { [unowned self] in self.plan.dax.effect(on: $0) },
+            onRemoved: { [unowned self] in self.desiredState?.daxNodeDidLeave($0.name) },
+            logEvent: { [unowned self] in self.cluster.logEvent(Escape.terminal($0, max: .max), .node) },
+            onChange: { [unowned self] in self.saveState() }
         )
-        return DaxKeeper(surroundings, on: self.cluster.loop)
+        return DaxProcessManager(dependencies, on: self.cluster.loop)
     }
 
     /// Repairs the cluster's directory, and repeats reloads that failed.
@@ -94,20 +94,20 @@ import UserText
     /// and acknowledge writes that no restart can find.
     public func reconcile() {
         let (cluster, store) = (self.cluster, self.cluster.store)
-        guard !store.hasLostDirectory else { return cluster.run.fail(store.lossOfDirectory) }
+        guard !store.hasLostDirectory else { return cluster.run.fail(store.directoryLostError) }
         for node in self.nodes
         where node.condition == .ready && node.agent == nil
-            && Files.isGone(cluster.directory.dataDirectory(node.name))
+            && Files.isMissing(cluster.directory.dataDirectory(node.name))
         {
             let text = "the data of \(node.name) was deleted while it ran"
-            cluster.note(cluster.style.red(text), .node)
+            cluster.logEvent(cluster.style.red(text), .node)
             node.signal(SIGKILL)
         }
         // The next start of a process reports a failure.
         try? store.prepareFiles()
         self.saveState()
-        self.briefing.catchUp()
-        self.dax.catchUp()
+        self.reloader.retryPending()
+        self.dax.retryPending()
     }
 
     /// Stops the nodes and the gateway, and kills those that outlast the grace period.
@@ -116,9 +116,9 @@ import UserText
         let served = self.nodes.filter { $0.condition == .ready }.map(\.name)
         // A clean shutdown would write into whatever has replaced the directory.
         let isOrderly = !cluster.store.hasLostDirectory
-        for trouble in await self.hosts?.detach() ?? [] {
-            cluster.say(
-                cluster.style.yellow("warning: ") + trouble
+        for problem in await self.hosts?.detach() ?? [] {
+            cluster.logLine(
+                cluster.style.yellow("warning: ") + problem
                     + "; the agent will heal its node automatically"
             )
         }
@@ -134,13 +134,13 @@ import UserText
         let grace = cluster.options.graceMilliseconds * 1_000_000
         let deadline = cluster.loop.timer(afterNanoseconds: grace) {
             for node in self.nodes where node.signal(SIGKILL) {
-                cluster.note("\(node.name) did not stop in time and was killed")
+                cluster.logEvent("\(node.name) did not stop in time and was killed")
             }
             self.gateway.signal(SIGKILL)
         }
-        for node in children { await node.exited() }
-        await self.gateway.exited()
+        for node in children { await node.waitForExit() }
+        await self.gateway.waitForExit()
         deadline.cancel()
-        if isOrderly { self.starts.note(served) }
+        if isOrderly { self.starts.recordStarts(served) }
     }
 }

@@ -4,9 +4,11 @@ import GlobalReplication
 import HTTP
 import Primitives
 
-/// What a cache says and reads in the heads of HTTP's messages.
+/// Encodes and decodes the cache's HTTP messages and their headers.
 enum CacheHeaders {
-    /// Versions are always asked for: a later reader of the entry may keep a history.
+    /// Encodes an upstream request.
+    ///
+    /// It always requests item versions, because a later reader of the entry may record a history.
     static func request(_ operation: Operation, isForwarded: Bool) -> [UInt8] {
         let (name, body) = RequestWriter.request(operation)
         var builder = self.request(named: name)
@@ -23,21 +25,21 @@ enum CacheHeaders {
         -> CacheReply
     {
         let body = Array(bytes[response.body])
-        var outcome = AnswerReader.outcome(of: operation, status: response.status, body: body)
+        var outcome = UpstreamResponseReader.outcome(of: operation, status: response.status, body: body)
         if case .success(.transactGetItems(var read)) = outcome {
-            read.notes = VersionFields.entries(in: bytes[response.versions])?.map(self.note) ?? []
+            read.versions = VersionHeaders.entries(in: bytes[response.versions])?.map(self.versionNote) ?? []
             outcome = .success(.transactGetItems(read))
         }
         var reply = CacheReply(
             outcome,
-            note: self.note(VersionEntry(response, bytes)),
+            version: self.versionNote(VersionHeaderEntry(response, bytes)),
             source: self.source(bytes[response.headers])
         )
         let lines =
             response.versions.isEmpty
-            ? VersionFields.lines(of: reply.note)
+            ? VersionHeaders.lines(of: reply.version)
             : "\r\nx-atoll-versions: ".utf8 + Array(bytes[response.versions])
-        reply.verbatim = CacheReply.Verbatim(
+        reply.verbatim = CacheReply.RawResponse(
             status: response.status,
             versionLines: lines,
             body: body
@@ -45,7 +47,7 @@ enum CacheHeaders {
         return reply
     }
 
-    /// Each line behind its CR LF.
+    /// Returns the cache status headers, each preceded by CR LF.
     static func lines(of source: CacheReply.Source) -> [UInt8] {
         switch source {
         case .hit(let age):
@@ -66,20 +68,20 @@ enum CacheHeaders {
         return .pass
     }
 
-    private static func note(_ told: VersionEntry) -> VersionNote {
-        VersionNote(
-            stamp: self.stamp(told.stamp),
-            write: told.write.isEmpty ? nil : told.write,
-            previousStamp: self.stamp(told.previousStamp),
-            previousWrite: told.previousWrite.isEmpty ? nil : told.previousWrite
+    private static func versionNote(_ entry: VersionHeaderEntry) -> ItemVersionInfo {
+        ItemVersionInfo(
+            timestamp: self.parseTimestamp(entry.timestamp),
+            write: entry.write.isEmpty ? nil : entry.write,
+            previousTimestamp: self.parseTimestamp(entry.previousTimestamp),
+            previousWrite: entry.previousWrite.isEmpty ? nil : entry.previousWrite
         )
     }
 
-    private static func stamp(_ text: [UInt8]) -> Stamp? {
+    private static func parseTimestamp(_ text: [UInt8]) -> HybridTimestamp? {
         let parts = String(decoding: text, as: UTF8.self).split(separator: ".")
         guard parts.count == 2, let time = UInt64(parts[0]), let rank = UInt8(parts[1]) else {
             return nil
         }
-        return Stamp(time: time, region: RegionID(rank))
+        return HybridTimestamp(time: time, region: RegionID(rank))
     }
 }

@@ -7,15 +7,15 @@ import HTTP
 import HTTPClient
 import Primitives
 
-/// A node of a cache as a process of its own: serves until it is told to stop.
+/// Runs a DAX node as its own process until it is signalled to stop.
 public enum CacheProcess {
-    public static func run(file: String, place: Int, diesWithParent: Bool) throws(CacheHostError) {
-        let configuration = try CacheConfiguration(path: file, place: place)
+    public static func run(file: String, index: Int, diesWithParent: Bool) throws(CacheHostError) {
+        let configuration = try CacheConfiguration(path: file, index: index)
         raiseFileDescriptorLimit()
         do throws(LoopError) {
             let loop = try EventLoop()
             loop.acceptsOwnUserOnly = configuration.isClosedInside
-            if configuration.isClosedInside { Dialling.keepToOwnUser() }
+            if configuration.isClosedInside { DialPolicy.restrictToOwnUser() }
             if diesWithParent { try loop.dieWithParent { loop.stop() } }
             try loop.onSignal(SIGTERM) { loop.stop() }
             try loop.onSignal(SIGINT) { loop.stop() }
@@ -28,18 +28,18 @@ public enum CacheProcess {
     }
 }
 
-/// Gives a ``CacheNode`` what happens on its sockets, and carries out what it wants.
+/// Feeds socket events to a ``CacheNode`` and performs its effects.
 final class CacheServer {
     let loop: EventLoop
     let startedAt: Instant
     private let file: String
     private(set) var configuration: CacheConfiguration
     @exclusivity(unchecked) private(set) var node: CacheNode
-    let database: Upstream
+    let database: UpstreamHTTPPool
     let lists: AttributeListFile
-    private(set) lazy var schemas = SchemaShelf(self)
-    private(set) lazy var clients = Clients(self)
-    private lazy var peers = Peers(self.loop)
+    private(set) lazy var schemas = DaxSchemaCache(self)
+    private(set) lazy var clients = CacheConnectionTable(self)
+    private lazy var peers = CachePeerNetwork(self.loop)
     var writer: ResponseWriter
 
     @exclusivity(unchecked) private var effects: [CacheEffect] = []
@@ -53,47 +53,47 @@ final class CacheServer {
         self.configuration = configuration
         self.startedAt = Instant(nanoseconds: loop.now)
         self.node = CacheNode(
-            place: configuration.own.place,
-            members: configuration.nodes.map(\.place),
+            position: configuration.own.index,
+            members: configuration.nodes.map(\.index),
             settings: configuration.settings,
             now: self.startedAt
         )
-        self.database = Upstream(port: configuration.database, loop)
+        self.database = UpstreamHTTPPool(port: configuration.databasePort, loop)
         self.lists = AttributeListFile(path: configuration.lists)
         self.writer = ResponseWriter(seed: loop.now)
     }
 
     var now: Instant { Instant(nanoseconds: self.loop.now) }
 
-    /// This node and those that it hears.
-    var living: [(node: CacheConfiguration.Node, isPrimary: Bool)] {
-        self.node.living.compactMap { place in
-            self.configuration.node(at: place).map { ($0, place == self.node.primary) }
+    /// This node and the peers that it considers alive.
+    var liveNodes: [(node: CacheConfiguration.Node, isPrimary: Bool)] {
+        self.node.liveNodes.compactMap { index in
+            self.configuration.node(at: index).map { ($0, index == self.node.primary) }
         }
     }
 
     func start() throws(LoopError) {
         _ = try self.loop.listen(port: self.configuration.own.port) { self.clients.accept($0) }
-        // The kernel deals out the connections among the nodes that live, as DNS does on AWS.
+        // The kernel spreads connections among the live nodes, as DNS does on AWS.
         _ = try self.loop.listen(port: self.configuration.port, isShared: true) {
             self.clients.accept($0)
         }
-        self.peers.follow(self.configuration)
+        self.peers.reconfigure(self.configuration)
         self.loop.timer(afterNanoseconds: 0, everyNanoseconds: CacheLimits.tick) { self.tick() }
     }
 
-    /// Reads the file again: other members, lifetimes or size.
+    /// Reloads the members, TTLs and size limit from the configuration file.
     func reload() throws(CacheHostError) {
         self.configuration = try CacheConfiguration(
             path: self.file,
-            place: self.configuration.own.place
+            index: self.configuration.own.index
         )
-        self.peers.follow(self.configuration)
+        self.peers.reconfigure(self.configuration)
         self.step(.settings(self.configuration.settings))
-        self.step(.members(self.configuration.nodes.map(\.place)))
+        self.step(.members(self.configuration.nodes.map(\.index)))
     }
 
-    /// `done` is called once; for a hit mostly before this returns.
+    /// Serves an operation and calls `done` once; for a hit, usually before returning.
     func serve(
         _ operation: Operation,
         _ schemas: [String: KeySchema],
@@ -108,7 +108,8 @@ final class CacheServer {
 
     func step(_ event: CacheEvent) {
         self.node.step(event, now: self.now, into: &self.effects)
-        // An answer lets its client go on; what follows from that must not overtake what is here.
+        // A response can start its client's next request, whose effects must not overtake the
+        // queued ones.
         guard !self.isPerforming else { return }
         self.isPerforming = true
         var next = 0
@@ -123,19 +124,19 @@ final class CacheServer {
 
     private func perform(_ effect: CacheEffect) {
         switch effect {
-        case .answer(let id, let reply): self.waiting.removeValue(forKey: id)!(reply)
-        case .send(let message, let place): self.peers.send(message, to: place)
-        case .ask(let id, let operation, let place):
-            let upstream = place.map { self.peers.upstream(at: $0) } ?? self.database
-            guard let upstream else { return self.step(.unreached(id)) }
-            upstream.ask(CacheHeaders.request(operation, isForwarded: place != nil)) { outcome in
+        case .respond(let id, let reply): self.waiting.removeValue(forKey: id)!(reply)
+        case .send(let message, let index): self.peers.send(message, to: index)
+        case .sendRequest(let id, let operation, let index):
+            let upstream = index.map { self.peers.upstream(at: $0) } ?? self.database
+            guard let upstream else { return self.step(.undelivered(id)) }
+            upstream.send(CacheHeaders.request(operation, isForwarded: index != nil)) { outcome in
                 switch outcome {
-                case .answered(let response):
+                case .responded(let response):
                     let reply = CacheHeaders.reply(response.message, response.bytes, to: operation)
-                    self.step(.answered(id, reply))
-                case .unreached: self.step(.unreached(id))
-                case .lost where operation.isRead: self.step(.unreached(id))
-                case .lost: self.step(.answered(id, CacheReply(.failure(.internalServer))))
+                    self.step(.response(id, reply))
+                case .unsent: self.step(.undelivered(id))
+                case .lost where operation.isRead: self.step(.undelivered(id))
+                case .lost: self.step(.response(id, CacheReply(.failure(.internalServer))))
                 }
             }
         }
@@ -144,9 +145,9 @@ final class CacheServer {
     private func tick() {
         self.writer.setTime(WallTime(nanoseconds: readClock(CLOCK_REALTIME)))
         self.peers.tick()
-        self.database.giveUpOverdue()
-        self.clients.sweep()
-        self.schemas.prepare(self.node.store.tables.keys)
+        self.database.failOverdueRequests()
+        self.clients.enforceMemoryLimits()
+        self.schemas.prefetch(self.node.store.tables.keys)
         self.step(.tick)
     }
 }

@@ -11,7 +11,7 @@ import Topology
 
 /// Serves the heal requests of the control API, and checks the cluster after `heal --all`.
 extension FaultController {
-    func notActive(_ id: String) -> APIError {
+    func notActiveError(_ id: String) -> APIError {
         let names = self.scheduler.faults.map(\.name)
         return APIError(
             404,
@@ -22,7 +22,7 @@ extension FaultController {
     }
 
     public func heal(id: String) async throws(APIError) -> HealReport {
-        guard let fault = self.scheduler.fault(named: id) else { throw self.notActive(id) }
+        guard let fault = self.scheduler.fault(named: id) else { throw self.notActiveError(id) }
         let earlier = fault.ending
         // The first response has already reported any problem of a fault that has ended.
         let isRepeated = fault.healAttempt.isOpen
@@ -44,8 +44,8 @@ extension FaultController {
         var left: [String] = []
         var tried: Set<Int> = []
         repeat {
-            started += await self.startExited(&tried)
-            left = await self.leftovers(after: healed)
+            started += await self.restartExitedNodes(tried: &tried)
+            left = await self.remainingProblems(after: healed)
             // The exit of a node may be noticed only when it is probed.
         } while !self.starter.exitedNodes(except: tried).isEmpty
         var report = HealReport { ($0.started, $0.left) = (started, left) }
@@ -57,21 +57,21 @@ extension FaultController {
     }
 
     /// Starts the nodes that exited by themselves and were not `tried`, and describes each.
-    private func startExited(_ tried: inout Set<Int>) async -> [String] {
-        await self.cluster.changeTurn.enter()
-        defer { self.cluster.changeTurn.leave() }
+    private func restartExitedNodes(tried: inout Set<Int>) async -> [String] {
+        await self.cluster.changeLock.lock()
+        defer { self.cluster.changeLock.unlock() }
         let exited = self.starter.exitedNodes(except: tried)
         guard !exited.isEmpty else { return [] }
         tried.formUnion(exited.map(\.index))
         let texts = exited.map { "\($0.name), which had exited: \($0.lastExit ?? "?")" }
         do throws(FaultError) {
-            try await self.starter.startAgain(exited.map(\.index))
-            for text in texts { self.cluster.note("restarted \(text)", .node) }
+            try await self.starter.restart(exited.map(\.index))
+            for text in texts { self.cluster.logEvent("restarted \(text)", .node) }
             return texts
         } catch {
-            // The leftovers name the nodes that still do not run.
+            // `remainingProblems` names the nodes that still do not run.
             if !self.cluster.isStopping {
-                self.cluster.note(
+                self.cluster.logEvent(
                     self.cluster.style.red("cannot restart the nodes that exited: ") + error.message
                 )
             }
@@ -80,34 +80,34 @@ extension FaultController {
     }
 
     /// Describes everything that still differs from the topology.
-    private func leftovers(after healed: [ActiveFault]) async -> [String] {
-        if let obstacles = self.obstacles(after: healed) { return obstacles }
-        let left = await self.measureLeftovers()
-        return self.obstacles(after: healed) ?? left
+    private func remainingProblems(after healed: [ActiveFault]) async -> [String] {
+        if let blockers = self.verificationBlockers(after: healed) { return blockers }
+        let left = await self.findRemainingProblems()
+        return self.verificationBlockers(after: healed) ?? left
     }
 
     /// The reasons why a comparison with the topology would mean nothing, if there are any.
-    private func obstacles(after healed: [ActiveFault]) -> [String]? {
+    private func verificationBlockers(after healed: [ActiveFault]) -> [String]? {
         guard !self.cluster.isStopping else { return ["the cluster is stopping"] }
-        let obstacles = self.scheduler.faults.map { fault in
+        let blockers = self.scheduler.faults.map { fault in
             healed.contains { $0 === fault }
                 ? "\(fault.name) is still active; Atoll keeps trying to heal it"
                 : "\(fault.name), injected during the heal; run again: atoll heal --all"
         }
-        return obstacles.isEmpty ? nil : obstacles
+        return blockers.isEmpty ? nil : blockers
     }
 
-    private func measureLeftovers() async -> [String] {
+    private func findRemainingProblems() async -> [String] {
         var left: [String] = []
         for node in self.processes.members {
-            if let trouble = node.agent?.trouble, let hosts = self.processes.hosts {
-                left.append(hosts.sentence(node.index, trouble))
+            if let problem = node.agent?.contactError, let hosts = self.processes.hosts {
+                left.append(hosts.failureMessage(node: node.index, reason: problem))
                 continue
             }
             guard node.pid != nil else {
                 left.append(
-                    "\(node.name) is not running: \(self.processes.ending(of: node)); "
-                        + node.wayBack
+                    "\(node.name) is not running: \(self.processes.exitDescription(of: node)); "
+                        + node.recoveryHint
                 )
                 continue
             }
@@ -121,13 +121,13 @@ extension FaultController {
                 left.append("\(node.name) cannot write: \(stall)")
             }
         }
-        left += await self.telemetry.copies.leftovers(self.cluster.renewal)
-        left += await self.processes.dax.leftovers()
-        let alive = self.processes.nodes.indices.filter { self.processes.nodes[$0].answers }
+        left += await self.telemetry.replicas.remainingProblems(self.cluster.resetCommands)
+        left += await self.processes.dax.remainingProblems()
+        let alive = self.processes.nodes.indices.filter { self.processes.nodes[$0].shouldRespond }
         let clocks = await self.probes.clocks(of: alive)
         let paused = await self.probes.statuses(of: alive).map { $0?.pausedReplication }
         for (index, node) in alive.enumerated()
-        where self.cluster.charter.nodes[node].stays || clocks[index] != nil && paused[index] != nil
+        where self.cluster.membershipRecord.nodes[node].stays || clocks[index] != nil && paused[index] != nil
         {
             let name = self.processes.nodes[node].name
             guard let clock = clocks[index], let halted = paused[index] else {
@@ -139,15 +139,15 @@ extension FaultController {
             }
             if !halted.isEmpty { left.append("\(name) still has replication paused") }
         }
-        guard await self.processes.gateway.serves(withinMilliseconds: 3_000) else {
-            let how = self.processes.gateway.lastEnd.map { ": \($0.how)" } ?? ""
+        guard await self.processes.gateway.waitUntilServing(withinMilliseconds: 3_000) else {
+            let how = self.processes.gateway.lastExit.map { ": \($0.how)" } ?? ""
             return left + [
                 "the gateway is unavailable\(how); log: \(self.cluster.directory.gatewayLog)"
             ]
         }
         for region in self.cluster.topology.presentRanks {
-            let endpoint = await self.probes.askEndpoint(region).result
-            if case .success(let answer) = endpoint, answer.status == 200 { continue }
+            let endpoint = await self.probes.checkEndpoint(region).result
+            if case .success(let response) = endpoint, response.status == 200 { continue }
             left.append(
                 "the endpoint of \(self.cluster.topology.regions[region].name) does not respond"
             )
@@ -171,6 +171,6 @@ extension FaultController {
         let processors = sysconf(Int32(_SC_NPROCESSORS_ONLN))
         guard getloadavg(&load, 1) == 1, Int(load) > 2 * processors else { return "" }
         return
-            "; the machine is busy: load \(Int(load)) on \(Figures.count(processors, "processor"))"
+            "; the machine is busy: load \(Int(load)) on \(DisplayFormat.count(processors, "processor"))"
     }
 }

@@ -21,29 +21,29 @@ extension FaultController: FaultHost {
     }
 
     public func prepare(_ fault: Fault) async throws(FaultError) -> FaultPreparation {
-        try await Preconditions(fault: fault, telemetry: self.telemetry).prepare()
+        try await FaultPreconditions(fault: fault, telemetry: self.telemetry).prepare()
     }
 
     public func check(_ fault: Fault) throws(FaultError) {
-        try Preconditions(fault: fault, telemetry: self.telemetry).check()
+        try FaultPreconditions(fault: fault, telemetry: self.telemetry).check()
     }
 
-    public func show(_ occurrence: Occurrence, of fault: ActiveFault) {
+    public func updateTimeline(_ occurrence: FaultOccurrence, of fault: ActiveFault) {
         self.observer(occurrence, fault)
     }
 
     func collectCounters(before fault: Fault) async {
         guard fault.stopsProcesses else { return }
-        await self.telemetry.changes.look()
-        await self.processes.dax.look(at: self.processes.dax.clusters)
-        if !fault.lasts { await self.telemetry.usage.collect() }
+        await self.telemetry.changes.poll()
+        await self.processes.dax.poll(self.processes.dax.clusters)
+        if !fault.hasDuration { await self.telemetry.usage.collect() }
     }
 
     public func probes(of fault: Fault, _ change: PlanChange) -> [Probe] {
         self.probes.probes(of: fault, change, self.settings)
     }
 
-    public func signal(_ scope: FaultScope) {
+    public func signalProcesses(_ scope: FaultScope) {
         for index in scope.killed.union(scope.stopped) {
             let (node, effect) = (self.processes.nodes[index], self.plan.process(of: index))
             if effect == .killed { node.sendKill() } else { node.setStopped(effect == .stopped) }
@@ -53,12 +53,12 @@ extension FaultController: FaultHost {
         guard !scope.dax.isEmpty else { return }
         for node in self.processes.dax.nodes
         where scope.dax.contains(where: { $0.covers(node.node) }) {
-            node.wake()
+            node.cancelBackoff()
         }
-        self.processes.dax.settle()
+        self.processes.dax.reconcile()
     }
 
-    func deliver(_ scope: FaultScope) async -> [String] {
+    func sendPlan(_ scope: FaultScope) async -> [String] {
         let nodes = self.processes.nodes.filter {
             scope.nodes.contains($0.index) || scope.regions.contains(Int($0.node.region.rank))
         }
@@ -77,13 +77,13 @@ extension FaultController: FaultHost {
             endpoints: scope.endpoints,
             gatewayRules: scope.hasGatewayRule
         )
-        return problems + (await self.processes.hosts?.tell(signaled) ?? [])
+        return problems + (await self.processes.hosts?.sendCommand(to: signaled) ?? [])
     }
 
     func finishKills(_ scope: FaultScope) async throws(FaultError) {
         defer { for index in scope.wiped { self.processes.nodes[index].isBeingWiped = false } }
         for index in scope.killed { await self.processes.nodes[index].awaitPendingExit() }
-        if !scope.dax.isEmpty { await self.processes.dax.waitForEnds() }
+        if !scope.dax.isEmpty { await self.processes.dax.waitForExits() }
         if !scope.killed.isEmpty { self.processes.saveState() }
         if !scope.wiped.isEmpty { try await self.erase(scope.wiped) }
     }
@@ -94,16 +94,16 @@ extension FaultController: FaultHost {
         let directory = self.cluster.directory
         do throws(FileError) {
             for node in nodes.map({ self.processes.nodes[$0] }) where self.processes.hosts == nil {
-                node.erased()
+                node.markErased()
                 try directory.discard(directory.dataDirectory(node.name))
             }
         } catch {
             throw FaultError(error.description)
         }
-        MainLoop.start { await self.telemetry.watchRefills(of: nodes) }
+        MainLoop.start { await self.telemetry.monitorRebuilds(of: nodes) }
     }
 
-    func recover(_ scope: FaultScope, untilReady: Bool) async throws(FaultError) {
+    func recoverNodes(_ scope: FaultScope, untilReady: Bool) async throws(FaultError) {
         let resumed = scope.stopped.sorted().filter { self.plan.process(of: $0) == nil }
         let starting = resumed.filter { self.processes.nodes[$0].condition == .starting }
         // The plan may have changed while they were frozen.
@@ -122,22 +122,22 @@ extension FaultController: FaultHost {
             let (text, time) = ("\(occurrence.name): \(title)", occurrence.startedAt)
             // A fault that repeats for hours must not fill the log.
             if occurrence.number == 1 {
-                self.cluster.note("fault \(text)", at: time, .fault, of: active.name)
+                self.cluster.logEvent("fault \(text)", at: time, .fault, of: active.name)
             }
-            await self.processes.remark("fault", text, at: time)
+            await self.processes.annotateHistory(kind: "fault", text: text, at: time)
         case .ended(let occurrence):
-            await self.processes.remark(
-                "heal",
-                "\(occurrence.name): \(title)",
+            await self.processes.annotateHistory(
+                kind: "heal",
+                text: "\(occurrence.name): \(title)",
                 at: occurrence.endedAt
             )
-        case .failed(let text): self.cluster.note(self.cluster.style.red("error: ") + text)
+        case .failed(let text): self.cluster.logEvent(self.cluster.style.red("error: ") + text)
         case .finished where active.end == .withoutEffect:
             let text = "\(active.name) did not take effect and was rolled back: \(title)"
-            if active.first.isRecorded { self.cluster.note(text, .heal, of: active.name) }
-            await self.processes.remark("note", text)
+            if active.first.isRecorded { self.cluster.logEvent(text, .heal, of: active.name) }
+            await self.processes.annotateHistory(kind: "note", text: text)
         case .finished where active.end == .removed:
-            self.cluster.note(
+            self.cluster.logEvent(
                 "\(active.name) ended: its target has left the cluster",
                 .heal,
                 of: active.name
@@ -148,7 +148,7 @@ extension FaultController: FaultHost {
             }
             guard active.isListed, active.end != .restarted else { return }
             let text = "healed \(active.name): \(title) (\(Self.activity(of: active)))"
-            self.cluster.note(text, .heal, of: active.name)
+            self.cluster.logEvent(text, .heal, of: active.name)
         }
     }
 
@@ -157,9 +157,9 @@ extension FaultController: FaultHost {
         let last = active.occurrence
         guard active.schedule.repeats else {
             let length = (last.endedAt ?? last.startedAt) - last.startedAt
-            return "active for \(Figures.duration(length))"
+            return "active for \(DisplayFormat.duration(length))"
         }
         let skipped = active.skipped == 0 ? "" : "; \(active.skipped) skipped as too late"
-        return Figures.count(last.number - active.skipped, "occurrence") + skipped
+        return DisplayFormat.count(last.number - active.skipped, "occurrence") + skipped
     }
 }

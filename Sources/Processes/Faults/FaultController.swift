@@ -12,11 +12,11 @@ public import Telemetry
     public private(set) lazy var scheduler = FaultScheduler(
         FaultPlan(self.cluster.topology),
         host: self,
-        wipeTurn: self.cluster.changeTurn,
+        wipeLock: self.cluster.changeLock,
         on: self.cluster.loop
     )
     /// Receives every change in the state of an occurrence.
-    public var observer: (Occurrence, ActiveFault) -> Void = { _, _ in }
+    public var observer: (FaultOccurrence, ActiveFault) -> Void = { _, _ in }
     /// The latest faults that selected requests and have ended, kept for their hits.
     var endedRules: [ActiveFault] = []
 
@@ -26,7 +26,7 @@ public import Telemetry
         self.telemetry = telemetry
         self.settings = SettingsSender(of: telemetry)
         telemetry.processes.desiredState = self
-        self.settings.onRules = { [unowned self] in self.count($0, after: $1, from: $2) }
+        self.settings.onRules = { [unowned self] in self.recordHits($0, after: $1, from: $2) }
     }
 
     public var processes: Processes { self.telemetry.processes }
@@ -71,11 +71,11 @@ extension FaultController: DesiredState {
     public func nodeWillStart(_ node: NodeProcess) {
         // The node gets the clock settings of faults once it responds.
         let clocks = [(node: node, effect: self.plan.baseClock(of: node.index))]
-        self.telemetry.wrongClocks.begin(clocks)
-        self.telemetry.wrongClocks.settle(clocks)
+        self.telemetry.clockSkews.willSetClocks(clocks)
+        self.telemetry.clockSkews.didSetClocks(clocks)
     }
 
-    public func daxNodeDidLeave(_ name: String) { self.scheduler.forget(daxNode: name) }
+    public func daxNodeDidLeave(_ name: String) { self.scheduler.remove(daxNode: name) }
 
     public func resendSettings(toNodes nodes: Set<Int>) async -> Bool {
         await self.settings.sendAll(toNodes: nodes).isEmpty

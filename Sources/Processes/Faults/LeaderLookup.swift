@@ -23,9 +23,9 @@ import UserText
         while true {
             let (region, table) = try await self.findTable()
             let key = try self.key(form: table.keyForm)
-            let census = await self.census(of: region, key: key)
-            if let table = census.tables.first(where: { $0.index == nil }),
-                let name = census.lead(of: try self.partition(of: table))?.node,
+            let summary = await self.partitionSummary(of: region, key: key)
+            if let table = summary.tables.first(where: { $0.index == nil }),
+                let name = summary.leader(of: try self.partition(of: table))?.node,
                 let node = self.processes.members.first(where: { $0.name == name })
             {
                 return node.index
@@ -45,15 +45,15 @@ import UserText
             _ = try FaultTargets(self.cluster.topology, dax: []).region(region)
         }
         for region in self.leader.region.map({ [$0] }) ?? self.cluster.regionNames {
-            let census = await self.census(of: region, key: nil)
+            let summary = await self.partitionSummary(of: region, key: nil)
             // Skipping a silent region would aim the fault at an unintended one.
-            guard census.latest != nil else {
+            guard summary.latest != nil else {
                 throw FaultError(
                     "cannot find the leader: no node in \(region) responds",
                     hint: "Choose another region: --region REGION"
                 )
             }
-            if let table = census.tables.first(where: { $0.index == nil }) {
+            if let table = summary.tables.first(where: { $0.index == nil }) {
                 return (region, table)
             }
         }
@@ -64,16 +64,16 @@ import UserText
         )
     }
 
-    private func census(of region: String, key: String?) async -> PartitionCensus {
-        let nodes = self.processes.members.filter { $0.region == region && $0.answers }
+    private func partitionSummary(of region: String, key: String?) async -> RegionPartitionSummary {
+        let nodes = self.processes.members.filter { $0.region == region && $0.shouldRespond }
         let request = NodeAPI.PartitionsRequest { ($0.table, $0.key) = (self.leader.table, key) }
-        let results = await self.cluster.http.gather(
+        let results = await self.cluster.http.sendAll(
             nodes.map { NodeAPI.partitions.request(request, port: $0.port) }
         )
         let responses = zip(nodes, results).compactMap { node, result in
-            NodeAPI.partitions.response(result).map { (node: node.name, answer: $0) }
+            NodeAPI.partitions.response(result).map { (node: node.name, response: $0) }
         }
-        return PartitionCensus(region: region, responses)
+        return RegionPartitionSummary(region: region, responses)
     }
 
     /// Converts `pk=tea,sk=1` to the nodes' notation `tea|1`; `form` is like `pk or pk|sk`.
@@ -121,8 +121,8 @@ import UserText
                 hint: "Choose one by a key: --key NAME=VALUE"
             )
         }
-        guard let place = table.place,
-            let found = table.partitions.last(where: { $0.from <= place })
+        guard let position = table.place,
+            let found = table.partitions.last(where: { $0.from <= position })
         else {
             throw FaultError(
                 "--key \(Escape.terminal(key)) does not match the types of the table's key",

@@ -19,10 +19,10 @@ import Topology
     func startWithRetries(_ nodes: [Int], untilReady: Bool) async throws(FaultError) {
         for attempt in 1... {
             do throws(FaultError) {
-                return try await self.startAgain(nodes, untilReady: untilReady)
+                return try await self.restart(nodes, untilReady: untilReady)
             } catch {
                 let dead = self.exitedNodes(except: []).filter { nodes.contains($0.index) }
-                guard attempt < Self.startAttemptsMax, dead.contains(where: { !$0.isDamaged })
+                guard attempt < Self.startAttemptsMax, dead.contains(where: { !$0.hasCorruptData })
                 else { throw error }
                 await self.cluster.loop.sleep(milliseconds: 250)
             }
@@ -32,7 +32,7 @@ import Topology
     private static let startAttemptsMax = 3
 
     /// Starts the dead nodes among these, unless a fault keeps them dead, and awaits their start.
-    public func startAgain(_ nodes: [Int], untilReady: Bool = true) async throws(FaultError) {
+    public func restart(_ nodes: [Int], untilReady: Bool = true) async throws(FaultError) {
         let processes = nodes.map { self.processes.nodes[$0] }
         while processes.contains(where: { $0.isBeingWiped || $0.condition == .stopping }) {
             guard !self.cluster.isStopping else { throw FaultError("the cluster is stopping") }
@@ -55,7 +55,7 @@ import Topology
         }
         let frozen = dead.filter { self.processes.plan.process(of: $0) == .stopped }
         for index in frozen { self.processes.nodes[index].setStopped(true) }
-        await self.processes.hosts?.tell(frozen)
+        await self.processes.hosts?.sendCommand(to: frozen)
         if let failure { throw failure }
     }
 
@@ -76,7 +76,7 @@ import Topology
         while !watched.isEmpty {
             // A node must not send across a cut, so it gets its settings as soon as it listens.
             for node in watched where !node.hasSettings {
-                guard Processes.isAnswer(await self.processes.liveness(of: [node.index])[0]) else {
+                guard Processes.isResponse(await self.processes.probeLiveness(of: [node.index])[0]) else {
                     continue
                 }
                 await self.settings.sendChanges(toNodes: [node.index])
@@ -107,8 +107,8 @@ import Topology
             node.agent.map { "see the agent's output on \($0.host)" }
             ?? self.cluster.directory.nodeLog(node.name)
         return FaultError(
-            "\(node.name) exited during startup: \(self.processes.ending(of: node))",
-            hint: node.isDamaged ? "To \(node.wayBack)" : "Log: \(log)"
+            "\(node.name) exited during startup: \(self.processes.exitDescription(of: node))",
+            hint: node.hasCorruptData ? "To \(node.recoveryHint)" : "Log: \(log)"
         )
     }
 
@@ -125,10 +125,10 @@ import Topology
     ///
     /// A second after the start, it excludes regions that have permanently lost their quorum.
     public func stillStarting(_ nodes: [NodeProcess]) async -> [NodeProcess] {
-        let starting = nodes.filter { $0.condition != .ready && !$0.isDamaged }
+        let starting = nodes.filter { $0.condition != .ready && !$0.hasCorruptData }
         let isLate = starting.contains { self.cluster.loop.now - $0.startedAt > 1_000_000_000 }
         guard isLate else { return starting }
-        let dead = await self.telemetry.copies.deadRegions()
+        let dead = await self.telemetry.replicas.deadRegions()
         return starting.filter { !dead.contains($0.region) }
     }
 
@@ -136,10 +136,10 @@ import Topology
     func mayBeReady(_ node: NodeProcess) -> Bool {
         guard !self.processes.plan.disk(of: node.index).rejectsWrites else { return false }
         let members = self.processes.members.filter {
-            $0.region == node.region && self.cluster.standing(of: $0) != .joining
+            $0.region == node.region && self.cluster.memberState(of: $0) != .joining
         }
         let running = members.filter {
-            $0.answers && !$0.isEmpty && self.processes.plan.process(of: $0.index) == nil
+            $0.shouldRespond && !$0.isEmpty && self.processes.plan.process(of: $0.index) == nil
                 && !self.processes.plan.disk(of: $0.index).rejectsWrites
         }
         return 2 * running.count > members.count
@@ -153,7 +153,7 @@ import Topology
         guard !self.cluster.isStopping else { return [] }
         return self.processes.members.filter {
             $0.isDown && !$0.isDueToStart && self.processes.plan.process(of: $0.index) != .killed
-                && !tried.contains($0.index) && $0.agent?.trouble == nil
+                && !tried.contains($0.index) && $0.agent?.contactError == nil
         }
     }
 

@@ -25,7 +25,7 @@ import Topology
     private let telemetry: Telemetry
     private var processes: Processes { self.telemetry.processes }
     private var cluster: ClusterContext { self.telemetry.cluster }
-    private var queues: [Destination: Turnstile] = [:]
+    private var queues: [Destination: AsyncMutex] = [:]
     private var retrying: Set<Destination> = []
     /// Receives the response to each change of rules; nil if the process did not confirm it.
     var onRules: (RuleHits?, _ sent: [RequestRule], RuleSource) -> Void = { _, _, _ in }
@@ -49,7 +49,7 @@ import Topology
         async -> [String]
     {
         // The queue of a node that was just frozen may be blocked by an earlier request.
-        let running = nodes.sorted().filter { self.processes.nodes[$0].takesRequests }
+        let running = nodes.sorted().filter { self.processes.nodes[$0].acceptsRequests }
         let destinations =
             endpoints.sorted().map(Destination.endpoint) + running.map(Destination.node)
             + (gatewayRules ? [.gatewayRules] : [])
@@ -74,10 +74,10 @@ import Topology
     }
 
     private func send(to destination: Destination) async -> [String] {
-        let queue = self.queues[destination] ?? Turnstile()
+        let queue = self.queues[destination] ?? AsyncMutex()
         self.queues[destination] = queue
-        await queue.enter()
-        defer { queue.leave() }
+        await queue.lock()
+        defer { queue.unlock() }
         guard !self.cluster.isStopping else { return [] }
         switch destination {
         case .node(let index): return await self.send(to: self.processes.nodes[index])
@@ -95,7 +95,7 @@ import Topology
     }
 
     private func sendGatewayRules() async -> [String] {
-        _ = await self.processes.gateway.serves(withinMilliseconds: 2_000)
+        _ = await self.processes.gateway.waitUntilServing(withinMilliseconds: 2_000)
         let (source, rules) = (self.source(nil), self.processes.plan.gatewayRules)
         let route = GatewayAPI.setRequestRules
         let result = await self.cluster.http.send(
@@ -111,7 +111,7 @@ import Topology
     }
 
     private func send(endpointOf region: Int) async -> [String] {
-        _ = await self.processes.gateway.serves(withinMilliseconds: 2_000)
+        _ = await self.processes.gateway.waitUntilServing(withinMilliseconds: 2_000)
         guard !self.cluster.topology.regions[region].isGone else { return [] }
         let body = self.processes.endpointSettings(of: region)
         let result = await self.cluster.http.send(
@@ -122,12 +122,12 @@ import Topology
 
     private func send(to node: NodeProcess) async -> [String] {
         let process = node.startedAt
-        let isAbandoned = { !node.takesRequests || node.startedAt != process }
+        let isAbandoned = { !node.acceptsRequests || node.startedAt != process }
         // Reload membership first: a node rejects settings that name an unknown peer.
         var revision: Int
         repeat {
             revision = self.cluster.revision
-            await self.processes.briefing.tell([node])
+            await self.processes.reloader.reloadNodes([node])
         } while revision != self.cluster.revision
         guard !isAbandoned() else { return [] }
         let changes = self.settings(of: node).filter {
@@ -136,11 +136,11 @@ import Topology
         let setsClock = changes.contains { $0.target == NodeAPI.setClock.path }
         let clocks =
             setsClock ? [(node: node, effect: self.processes.plan.clock(of: node.index))] : []
-        if setsClock { self.telemetry.wrongClocks.begin(clocks) }
+        if setsClock { self.telemetry.clockSkews.willSetClocks(clocks) }
         for change in changes { node.confirmedSettings[change.target] = nil }
         let source = self.source(node)
         let rules = self.processes.plan.triggerRules(in: Int(node.node.region.rank))
-        let results = await self.cluster.http.gather(changes, until: isAbandoned)
+        let results = await self.cluster.http.sendAll(changes, until: isAbandoned)
         var problems = results.map { Self.problem($0, of: node.name) }
         for (index, result) in results.enumerated() {
             switch changes[index].target {
@@ -152,12 +152,12 @@ import Topology
             }
             // An earlier binary lacks these two routes; preconditions keep such faults from it.
             guard (try? result.get())?.status == 404, !isAbandoned() else { continue }
-            (node.lacksAimedFaults, problems[index]) = (true, nil)
+            (node.lacksTargetedFaults, problems[index]) = (true, nil)
         }
         guard !isAbandoned() else { return [] }
         for (change, problem) in zip(changes, problems) where problem == nil {
             node.confirmedSettings[change.target] = change.body
-            if change.target == NodeAPI.setClock.path { self.telemetry.wrongClocks.settle(clocks) }
+            if change.target == NodeAPI.setClock.path { self.telemetry.clockSkews.didSetClocks(clocks) }
         }
         if let problem = problems.compactMap({ $0 }).first { return [problem] }
         node.hasSettings = true
@@ -166,10 +166,10 @@ import Topology
 
     private static func problem(_ result: HTTPResult, of name: String) -> String? {
         switch result {
-        case .success(let answer) where answer.status == 200: nil
-        case .success(let answer):
+        case .success(let response) where response.status == 200: nil
+        case .success(let response):
             "\(name) rejected the settings: "
-                + ((try? answer.json?.decoded(as: APIError.Body.self))?.error ?? answer.text)
+                + ((try? response.json?.decoded(as: APIError.Body.self))?.error ?? response.text)
         case .failure(let failure): "\(name): \(failure.description)"
         }
     }

@@ -35,7 +35,7 @@ extension ClientConnection {
     func appendFrame(slot: Int, to upstream: TCPConnection) {
         guard let target = self.request?.operation, let body = self.request?.body else { return }
         self.markSent()
-        let wantsVersions = self.record != nil || self.request?.tellsVersions == true
+        let wantsVersions = self.record != nil || self.request?.requestsVersions == true
         self.bytes.withUnsafeBytes { bytes in
             upstream.append { out in
                 ChannelFrame.append(
@@ -49,12 +49,12 @@ extension ClientConnection {
     }
 
     /// Relays the response in a frame; returns false if that is malformed.
-    func answer(_ frame: ChannelFrame) -> Bool {
+    func relayResponse(in frame: ChannelFrame) -> Bool {
         if frame.code == 200, self.relayUnparsed(frame.payload) { return true }
-        var parser = ResponseParser(limits: .ofAnswers)
+        var parser = ResponseParser(limits: .forResponses)
         parser.append(frame.payload)
         guard let response = try? parser.next() else { return false }
-        self.answer(response, from: parser)
+        self.relayResponse(response, from: parser)
         return true
     }
 }

@@ -2,24 +2,36 @@ import Compression
 import EventLoop
 import HTTP
 
-/// Passes the current request through authorization and request faults to a node or a service.
+/// Moves the current request through the gateway to a node or a service.
+///
+/// A DynamoDB request such as PutItem takes these steps:
+///
+/// 1. `routeRequest` picks the region.
+/// 2. `traceAndRecord` starts its span and its history record.
+/// 3. `enterEndpoint` applies the delay and the other faults of the region's endpoint.
+/// 4. `authenticate` checks its signature and the policies.
+/// 5. `selectDatabase` picks the main cluster or a database of `atoll local`.
+/// 6. `forwardThroughRequestFaults` applies the request faults that select it.
+/// 7. `sendToBackend` sends it to a node, over a channel or a pooled connection.
 extension ClientConnection {
-    /// Hands a request of another service than DynamoDB to the supervisor.
-    func passesToService(in region: Region) -> Bool {
+    /// Routes a request for another AWS service through authentication to the supervisor.
+    ///
+    /// Returns false for a DynamoDB request, or if the gateway has no service relay.
+    func routeIfOtherService(in region: Region) -> Bool {
         guard let request = self.request,
             let service = ServiceRelay.service(of: request, self.parser.bytes),
             self.gateway.services != nil
         else { return false }
-        self.knock(for: region, service: service)
+        self.authenticate(for: region, service: service)
         return true
     }
 
-    /// Has the door look at the request, if there is one.
-    func knock(for region: Region, service: String? = nil) {
-        guard let door = self.gateway.door else { return self.pass(to: region, service: service) }
+    /// Has the authenticator, if there is one, check the request before `selectDatabase`.
+    func authenticate(for region: Region, service: String? = nil) {
+        guard let authenticator = self.gateway.authenticator else { return self.selectDatabase(in: region, service: service) }
         guard self.shouldExecute, let request = self.request else { return }
-        door.admit(
-            Visit(
+        authenticator.authenticate(
+            AuthCandidate(
                 client: self,
                 target: region,
                 request: request,
@@ -29,55 +41,61 @@ extension ClientConnection {
         )
     }
 
-    /// Passes the request to the database or service that executes it.
-    func pass(to region: Region, service: String?) {
+    /// Forwards the request to the caller's own `atoll local` database, or else to the main
+    /// cluster.
+    func selectDatabase(in region: Region, service: String?) {
         if let databases = self.gateway.databases, let request = self.request {
-            if databases.takes(request, of: self, service: service) { return }
+            if databases.forwardIfSeparateDatabase(request, of: self, service: service) { return }
         }
-        self.deliver(to: region, self.gateway.services, service: service)
+        self.forwardThroughRequestFaults(to: region, relay: self.gateway.services, service: service)
     }
 
-    /// Sends the request to a node of the region, or through `relay` to their supervisor.
-    func deliver(to region: Region, _ relay: ServiceRelay?, service: String?) {
+    /// Applies request faults to a DynamoDB request and sends it on.
+    ///
+    /// A request for another service skips the faults and goes through `relay` to the supervisor.
+    func forwardThroughRequestFaults(to region: Region, relay: ServiceRelay?, service: String?) {
         if let service, let request = self.request {
             self.markSent()
-            relay?.pass(request, self.parser.bytes, to: service, in: region.name, for: self)
+            relay?.forward(request, bytes: self.parser.bytes, to: service, in: region.name, for: self)
         } else if self.gateway.rules.isActive || self.request?.query.isEmpty == false,
-            !self.isOfDashboard
+            !self.isFromDashboard
         {
             FaultedRequest(of: self, in: region, relay).start()
         } else {
-            self.execute(in: region, relay)
+            self.sendToBackend(in: region, relay: relay)
         }
     }
 
     /// Sends an operation that the faults have let through to a node or to the backup service.
-    func execute(in region: Region, _ relay: ServiceRelay?) {
-        if self.sendOnChannel(in: region) || self.passesToBackups(in: region, relay) { return }
+    func sendToBackend(in region: Region, relay: ServiceRelay?) {
+        if self.sendOnChannel(in: region) || self.relayIfBackupOperation(in: region, relay: relay) { return }
         region.dispatch(self)
     }
 
-    /// Hands an operation on backups, which the endpoint's faults have let pass, to the supervisor.
-    private func passesToBackups(in region: Region, _ relay: ServiceRelay?) -> Bool {
+    /// Relays a backup operation to the supervisor, or returns false for any other operation.
+    private func relayIfBackupOperation(in region: Region, relay: ServiceRelay?) -> Bool {
         guard let target = self.request?.operation, let relay,
-            relay.isOfBackups(target, self.parser.bytes), self.shouldExecute,
+            relay.isBackupOperation(target: target, in: self.parser.bytes), self.shouldExecute,
             let request = self.request, request.method == .post
         else { return false }
         self.markSent()
-        relay.pass(request, self.parser.bytes, to: "dynamodb", in: region.name, for: self)
+        relay.forward(request, bytes: self.parser.bytes, to: "dynamodb", in: region.name, for: self)
         return true
     }
 
-    /// Sends the request on its way.
-    func proceed(for region: Region) { self.gateway.handle(self, for: region) }
+    /// Passes the request to the region's endpoint, which applies its faults before authentication.
+    func enterEndpoint(of region: Region) { self.gateway.applyEndpointDelay(to: self, in: region) }
 
-    /// What is asked for; nil when it is no operation, or one that every node refuses.
+    /// The request's target and decompressed body.
+    ///
+    /// Nil unless the request is a POST whose body can be decompressed; every node rejects a body
+    /// that cannot.
     var operation: (bytes: [UInt8], target: Range<Int>, body: Range<Int>)? {
         guard let request = self.request, request.method == .post else { return nil }
         let bytes = self.parser.bytes
         let coding = bytes[request.contentEncoding]
         guard !coding.isEmpty else { return (bytes, request.operation, request.body) }
-        guard let body = try? Inflater.request(bytes[request.body], coding: coding) else {
+        guard let body = try? Inflater.decodeRequestBody(bytes[request.body], coding: coding) else {
             return nil
         }
         let target = Array(bytes[request.operation])
@@ -95,13 +113,13 @@ extension ClientConnection {
     func appendRelayed(_ request: HTTPRequest, to out: inout [UInt8]) {
         self.parser.appendRelayed(request, to: &out)
         // Nodes of a secured cluster reject browsers' requests unless they came through a gateway.
-        let isVouched = self.gateway.isClosedInside && request.mayBeOfPage(self.parser.bytes)
+        let needsViaHeader = self.gateway.isClosedInside && request.mayBeFromBrowser(self.parser.bytes)
         let isEmulated = self.gateway.emulation != nil
-        guard self.record != nil || self.trace != nil || isVouched || isEmulated else { return }
+        guard self.record != nil || self.trace != nil || needsViaHeader || isEmulated else { return }
         var lines = self.record == nil ? [] : Self.historyLines
         if isEmulated { lines += "Accept-Encoding: identity\r\n".utf8 }
-        if isVouched { lines += "Via: 1.1 atoll\r\n".utf8 }
-        if let trace = self.trace { lines += trace.sent(at: self.gateway.loop.now) }
+        if needsViaHeader { lines += "Via: 1.1 atoll\r\n".utf8 }
+        if let trace = self.trace { lines += trace.recordSend(at: self.gateway.loop.now) }
         // The lines go before the empty line that ends the head.
         out.insert(contentsOf: lines, at: out.count - request.body.count - 2)
     }

@@ -15,18 +15,22 @@ extension ClientConnection {
 
     var path: String { String(decoding: self.bytes[self.pathRange], as: UTF8.self) }
     var body: [UInt8] { Array(self.bytes[self.request?.body ?? 0..<0]) }
-    var isControl: Bool { self.request?.isControl ?? false && !self.isOfPage }
-    /// A page whose name was made to lead here can send any header but these, which it must send.
-    var isOfPage: Bool { self.request?.isOfPage ?? false }
-    /// Of a process of this one's user, as far as the kernel tells; root can be anybody.
-    var isOfOwner: Bool {
-        self.owner == .own || self.owner != .stranger && !self.gateway.isClosedInside
+    var isControl: Bool { self.request?.isControl ?? false && !self.isFromBrowser }
+    /// Whether the request carries headers that browsers always send.
+    ///
+    /// A page that uses DNS rebinding can set any other header, but cannot omit these.
+    var isFromBrowser: Bool { self.request?.isFromBrowser ?? false }
+    /// Whether the client runs as the gateway's user, as far as the kernel can report.
+    ///
+    /// Root can impersonate any user.
+    var isFromOwner: Bool {
+        self.owner == .own || self.owner != .other && !self.gateway.isClosedInside
     }
     var mayControl: Bool {
         guard self.gateway.isClosedInside else {
-            return self.method == .get ? self.tcp.isFromHere : self.isOfOwner
+            return self.method == .get ? self.tcp.isFromLoopback : self.isFromOwner
         }
-        return self.isOfOwner && self.request?.namesLoopback(self.bytes) == true
+        return self.isFromOwner && self.request?.hasLoopbackHost(self.bytes) == true
     }
     /// Whether the current request may change anything.
     var mayWrite: Bool {
@@ -56,12 +60,12 @@ extension ClientConnection {
         (self.method == .get || self.method == .head) && self.pathRange.count == 1
     }
 
-    /// One of the global endpoint, which goes on to a node.
-    var isRouteCheck: Bool {
+    /// Whether this is a health check of the global endpoint, which is forwarded to a node.
+    var isRoutingHealthCheck: Bool {
         guard let query = self.request?.query, !query.isEmpty,
             self.bytes[query].elementsEqual(GlobalEndpoint.checkQuery.utf8)
         else { return false }
-        // Nothing that writes may pass the history by.
+        // Only reads qualify, because a write must never bypass the history.
         return self.isHealthCheck
             || self.bytes[self.request?.operation ?? 0..<0]
                 .elementsEqual(GlobalEndpoint.checkOperation.utf8)

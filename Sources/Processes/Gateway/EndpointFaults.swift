@@ -1,25 +1,25 @@
 public import ControlAPI
 public import RequestFaults
 
-/// How a region's endpoint misbehaves towards clients; the sum of all endpoint faults in force.
+/// The combined effect of all active faults on a region's endpoint.
 public struct EndpointFaults: Equatable, Sendable {
     /// The region's port is closed; on the shared port its requests end the connection.
-    public var refuses: Bool
-    /// Connections are accepted and requests are never answered.
+    public var rejectsConnections: Bool
+    /// Whether the endpoint accepts connections but never responds.
     public var isSilent: Bool
     /// While ``isSilent``, the gateway holds writes and delivers them when the silence ends.
     public var deliversInFlight = false
-    /// What to answer instead of asking a node.
-    public var answer: ErrorAnswer?
-    /// What to answer to some requests; the first that strikes does.
+    /// The error to return for every request, instead of forwarding it to a node.
+    public var errorResponse: InjectedErrorResponse?
+    /// The errors to return for selected requests; the first matching rule wins.
     var rules: [ErrorRule] = []
-    /// Delay before a request goes on, in nanoseconds.
+    /// The delay before a request is forwarded, in nanoseconds.
     public var latency: UInt64
     /// The name server has no address for the region.
     var hasEmptyRecord = false
 
-    public init(refuses: Bool = false, isSilent: Bool = false, latency: UInt64 = 0) {
-        self.refuses = refuses
+    public init(rejectsConnections: Bool = false, isSilent: Bool = false, latency: UInt64 = 0) {
+        self.rejectsConnections = rejectsConnections
         self.isSilent = isSilent
         self.latency = latency
     }
@@ -30,12 +30,12 @@ public struct EndpointFaults: Equatable, Sendable {
 
     public init(_ request: GatewayAPI.Endpoint) throws(GatewayError) {
         self.init(
-            refuses: request.refuse ?? false,
+            rejectsConnections: request.refuse ?? false,
             isSilent: request.silent ?? request.blackhole ?? false
         )
         self.deliversInFlight = request.deliversInFlight ?? false
         self.hasEmptyRecord = request.emptyRecord ?? false
-        if let error = request.error { self.answer = try ErrorAnswer(error) }
+        if let error = request.error { self.errorResponse = try InjectedErrorResponse(error) }
         for rule in request.rules ?? [] { self.rules.append(try ErrorRule(rule)) }
         let (latency, max) = (request.latencyUs ?? 0, Self.latencyMax / 1_000)
         guard latency <= max else {
@@ -46,27 +46,27 @@ public struct EndpointFaults: Equatable, Sendable {
 }
 
 /// The errors that only the gateway returns.
-extension ErrorAnswer {
+extension InjectedErrorResponse {
     init(_ name: GatewayAPI.ErrorName) throws(GatewayError) {
         let text = name.text
-        guard let answer = Self.named(text) else {
+        guard let response = Self.named(text) else {
             let known = Self.known.map(\.name).joined(separator: ", ")
             throw .malformed("unknown error \(text); valid errors: \(known), and 500 to 599")
         }
-        self = answer
+        self = response
     }
 
     private static let dynamoDB = "com.amazonaws.dynamodb.v20120810#"
     private static let coral = "com.amazon.coral.service#"
 
-    /// A request of another service that is not passed on.
-    static func refused(_ status: Int, _ message: String) -> ErrorAnswer {
+    /// The error for a request that the gateway does not forward.
+    static func rejected(status: Int, message: String) -> InjectedErrorResponse {
         let name = status == 403 ? "AccessDeniedException" : "SerializationException"
-        return ErrorAnswer(status, self.coral + name, message)
+        return InjectedErrorResponse(status, self.coral + name, message)
     }
 
-    static func unknownRegion(_ region: String, known: [String]) -> ErrorAnswer {
-        ErrorAnswer(
+    static func unknownRegion(_ region: String, known: [String]) -> InjectedErrorResponse {
+        InjectedErrorResponse(
             400,
             self.coral + "InvalidSignatureException",
             "Credential should be scoped to a valid region: '\(region)' is not in this cluster, "
@@ -76,9 +76,9 @@ extension ErrorAnswer {
         )
     }
 
-    static let missingToken = ErrorAnswer(
+    static let missingToken = InjectedErrorResponse(
         400,
-        ErrorAnswer.dynamoDB + "MissingAuthenticationToken",
+        InjectedErrorResponse.dynamoDB + "MissingAuthenticationToken",
         "Request must contain either a valid (registered) AWS access key ID or X.509 certificate."
     )
 }

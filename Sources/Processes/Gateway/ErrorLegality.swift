@@ -1,7 +1,7 @@
 import JSON
 import RequestFaults
 
-extension ErrorAnswer {
+extension InjectedErrorResponse {
     private static let limitedReads = [
         "DescribeExport", "ListExports", "ListImports", "GetRecords",
     ]

@@ -3,16 +3,16 @@ import RequestFaults
 
 /// An error for some requests to an endpoint, as supervisors of earlier releases send it.
 struct ErrorRule: Equatable, Sendable {
-    var answer: ErrorAnswer
-    /// `PutItem`; none means all.
+    var errorResponse: InjectedErrorResponse
+    /// The operations to match, such as `PutItem`; an empty list matches all.
     var operations: [String]
-    /// Nil means all.
+    /// The table to match, or nil for all tables.
     var table: String?
-    /// The share of those requests that get it.
+    /// The share of matching requests that get the error.
     var perMillion: UInt32
 
     init(_ rule: GatewayAPI.ErrorRule) throws(GatewayError) {
-        self.answer = try ErrorAnswer(rule.error)
+        self.errorResponse = try InjectedErrorResponse(rule.error)
         self.operations = rule.operations ?? []
         self.table = rule.table
         let share = rule.sharePpm ?? 1_000_000
@@ -20,8 +20,8 @@ struct ErrorRule: Equatable, Sendable {
         self.perMillion = UInt32(share)
     }
 
-    /// Whether a request gets the error; `tables` is asked only where they matter.
-    func strikes(_ operation: String, on tables: () -> Set<String>) -> Bool {
+    /// Whether a request gets the error; `tables` is evaluated only if the rule names a table.
+    func matches(_ operation: String, on tables: () -> Set<String>) -> Bool {
         guard self.operations.isEmpty || self.operations.contains(operation),
             UInt32.random(in: 0..<1_000_000) < self.perMillion
         else { return false }

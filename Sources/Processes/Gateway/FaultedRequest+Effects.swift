@@ -5,7 +5,7 @@ import HTTP
 import JSON
 import RequestFaults
 
-/// What each effect does to a request for which its rule has reserved a hit.
+/// Applies each effect to a request for which its rule has reserved a hit.
 extension FaultedRequest {
     func apply(_ claim: Claim) {
         switch claim.rule.effect {
@@ -28,31 +28,31 @@ extension FaultedRequest {
     /// Looks up the request's tables, and continues if the effect is still possible.
     private func withTables(_ claim: Claim, then body: @escaping () -> Void) {
         self.describeTables { allExist in
-            guard self.isStillDue(claim) else { return }
-            if allExist { body() } else { self.pass(claim, "the table does not exist") }
+            guard self.revalidate(claim) else { return }
+            if allExist { body() } else { self.skipAndForward(claim, reason: "the table does not exist") }
         }
     }
 
     /// Ends the claim and returns false if the client or the rule went away during a lookup.
-    private func isStillDue(_ claim: Claim) -> Bool {
+    private func revalidate(_ claim: Claim) -> Bool {
         if !self.client.shouldExecute {
-            self.skip(claim, "the client disconnected")
+            self.releaseClaim(claim, reason: "the client disconnected")
         } else if claim.owner.isRemoved {
-            self.pass(claim, "the fault ended")
+            self.skipAndForward(claim, reason: "the fault ended")
         } else {
             return true
         }
         return false
     }
 
-    private func pass(_ claim: Claim, _ reason: String) {
-        self.skip(claim, reason)
-        self.pass()
+    private func skipAndForward(_ claim: Claim, reason: String) {
+        self.releaseClaim(claim, reason: reason)
+        self.forwardWithoutEffect()
     }
 
     /// Gives the client the node's own response, because the effect did not take place.
-    private func relay(_ outcome: NodeCall.Outcome, _ claim: Claim, _ reason: String) {
-        self.skip(claim, outcome.isSuccess ? reason : "the request failed: \(outcome.errorName)")
+    private func skipAndRelay(_ outcome: NodeCall.Outcome, claim: Claim, reason: String) {
+        self.releaseClaim(claim, reason: outcome.isSuccess ? reason : "the request failed: \(outcome.errorName)")
         self.respond(outcome)
     }
 
@@ -64,7 +64,7 @@ extension FaultedRequest {
         }
         let decide = {
             guard error.isPossible(for: self.summary, tables: Array(self.tables.values)) else {
-                return self.pass(claim, "DynamoDB cannot return \(error.name) for this request")
+                return self.skipAndForward(claim, reason: "DynamoDB cannot return \(error.name) for this request")
             }
             self.fail(claim)
         }
@@ -73,35 +73,35 @@ extension FaultedRequest {
 
     private func fail(_ claim: Claim) {
         if claim.failure == .timeout, claim.owner.definition.deliversInFlight == true,
-            self.client.mayWrite, !self.isOfBackups,
-            self.hold(claim, target: nil, timeoutUs: nil)
+            self.client.mayWrite, !self.isBackupOperation,
+            self.holdAsLateWrite(claim, target: nil, timeoutUs: nil)
         {
             return
         }
-        self.hit(claim, "not executed; \(claim.failure.text)")
+        self.recordHit(claim, outcome: "not executed; \(claim.failure.text)")
         self.deliverFailure(claim)
     }
 
     private func deliverFailure(_ claim: Claim) {
         switch claim.failure {
-        case .error(let error): self.client.answer(error)
+        case .error(let error): self.client.fail(with: error)
         case .reset:
             self.client.dropRequest()
             self.client.tcp.abort()
         case .timeout:
             self.client.silencedBy = claim.owner
-            self.client.swallow(keepsRequest: false)
+            self.client.blackhole(keepsRequest: false)
             if claim.owner.isRemoved { self.client.tcp.abort() }
         }
     }
 
     private func reject(_ claim: Claim, with error: ServiceError) {
-        let answer = ErrorAnswer(error)
-        self.hit(claim, "not executed; returned \(answer.name)")
-        if RequestSummary.isThrottle(answer.name) {
-            self.client.answer(answer)
+        let response = InjectedErrorResponse(error)
+        self.recordHit(claim, outcome: "not executed; returned \(response.name)")
+        if RequestSummary.isThrottle(response.name) {
+            self.client.fail(with: response)
         } else {
-            self.refuse(error)
+            self.rejectAsClientError(error)
         }
     }
 
@@ -124,9 +124,9 @@ extension FaultedRequest {
             // A batch of statements succeeds even if all of them fail.
             let slots = self.summary.isBatch ? outcome.json?["Responses"]?.array : nil
             guard outcome.isSuccess, slots?.contains(where: { $0["Error"] == nil }) ?? true else {
-                return self.relay(outcome, claim, "no statement was applied")
+                return self.skipAndRelay(outcome, claim: claim, reason: "no statement was applied")
             }
-            self.hit(claim, "applied; \(claim.failure.text)")
+            self.recordHit(claim, outcome: "applied; \(claim.failure.text)")
             self.withholdResponse(claim)(outcome)
         }
     }
@@ -138,12 +138,12 @@ extension FaultedRequest {
             keyNames: self.keyNames
         )
         let timeoutUs = claim.rule.latencyUs ?? EffectRule.latencyUsMax
-        guard !self.hold(claim, target: target, timeoutUs: timeoutUs) else { return }
-        self.pass(claim, "too many late writes are waiting")
+        guard !self.holdAsLateWrite(claim, target: target, timeoutUs: timeoutUs) else { return }
+        self.skipAndForward(claim, reason: "too many late writes are waiting")
     }
 
     /// Turns the request into a late write; returns false if there is no room for it.
-    private func hold(_ claim: Claim, target: LateWrite.Target?, timeoutUs: UInt64?) -> Bool {
+    private func holdAsLateWrite(_ claim: Claim, target: LateWrite.Target?, timeoutUs: UInt64?) -> Bool {
         let write = LateWrite(
             self.nodeRequest(),
             in: self.region,
@@ -155,7 +155,7 @@ extension FaultedRequest {
             return false
         }
         self.client.markSent()
-        self.hit(claim, "\(claim.failure.text); not yet applied")
+        self.recordHit(claim, outcome: "\(claim.failure.text); not yet applied")
         let record = self.withholdResponse(claim)
         write.whenDone { outcome in
             record(outcome)
@@ -168,14 +168,14 @@ extension FaultedRequest {
     /// Gives the client the rule's failure; returns the function that records the true outcome.
     private func withholdResponse(_ claim: Claim) -> (NodeCall.Outcome) -> Void {
         let record = self.client.record
-        var audit: ((VisitAnswer?) -> Void)?
+        var audit: ((ObservedResponse?) -> Void)?
         if case .error = claim.failure, self.client.isWaiting {
-            record?.silenced()
-            record?.left()
+            record?.recordWithheldResponse()
+            record?.recordDisconnect()
             // In a history, a client has at most one request in flight.
-            self.client.number = nil
+            self.client.historyClientID = nil
         } else {
-            self.client.swallow(keepsRequest: false)
+            self.client.blackhole(keepsRequest: false)
             audit = self.client.onEnd.take()
         }
         self.client.record = nil
@@ -183,15 +183,15 @@ extension FaultedRequest {
         return { outcome in
             switch outcome {
             case .responded(let response, let parser):
-                record?.answered(response, parser.bytes)
+                record?.recordResponse(response, bytes: parser.bytes)
                 let body = parser.bytes[response.body]
-                audit?(VisitAnswer(status: response.status, body: body, requestID: []))
+                audit?(ObservedResponse(status: response.status, body: body, requestID: []))
             case .unsent:
-                record?.refused(outcome.errorName)
+                record?.recordRejection(outcome.errorName)
                 audit?(nil)
             case .lost:
-                record?.lost(outcome.errorName)
-                audit?(VisitAnswer(status: 500, body: [], requestID: []))
+                record?.recordLostResponse(outcome.errorName)
+                audit?(ObservedResponse(status: 500, body: [], requestID: []))
             }
         }
     }
@@ -207,9 +207,9 @@ extension FaultedRequest {
         .compactMap { name, value in value.map { "\(name)=\(PercentCoding.encoded($0))" } }
         self.send(query: "?" + query.joined(separator: "&")) { outcome in
             guard outcome.isSuccess, outcome.confirmsEffect else {
-                return self.relay(outcome, claim, "there was no earlier state to return")
+                return self.skipAndRelay(outcome, claim: claim, reason: "there was no earlier state to return")
             }
-            self.hit(claim, "returned an earlier state")
+            self.recordHit(claim, outcome: "returned an earlier state")
             // The node's response already has the header.
             self.client.appliedEffect = nil
             self.respond(outcome)
@@ -219,9 +219,9 @@ extension FaultedRequest {
     private func shortenPage(_ claim: Claim) {
         self.send(body: ShortPage.request(self.body)) { outcome in
             guard outcome.isSuccess, let page = outcome.json.flatMap(ShortPage.response) else {
-                return self.relay(outcome, claim, "the result is too short to split")
+                return self.skipAndRelay(outcome, claim: claim, reason: "the result is too short to split")
             }
-            self.hit(claim, "ended the page after one evaluated item")
+            self.recordHit(claim, outcome: "ended the page after one evaluated item")
             self.respond(rewritten: page)
         }
     }
@@ -232,25 +232,25 @@ extension FaultedRequest {
         var claim = selected
         claim.positions = BatchSplit.positions(among: selected.positions, selected.rule.filter)
         guard let batch = self.decoded, BatchSplit.fitsSchemas(batch, tables: self.tables) else {
-            return self.pass(claim, "the request does not fit its tables")
+            return self.skipAndForward(claim, reason: "the request does not fit its tables")
         }
         let split = BatchSplit(self.body, withholding: claim.positions)
-        guard split.dropsProjection else { return self.send(split, claim) }
+        guard split.dropsProjection else { return self.sendPartialBatch(split, claim: claim) }
         // Only a node can validate a projection, and reading the whole batch changes nothing.
-        self.call(self.nodeRequest()) { [claim] outcome in
-            guard self.isStillDue(claim) else { return }
-            if outcome.isSuccess { self.send(split, claim) } else { self.relay(outcome, claim, "") }
+        self.callNode(self.nodeRequest()) { [claim] outcome in
+            guard self.revalidate(claim) else { return }
+            if outcome.isSuccess { self.sendPartialBatch(split, claim: claim) } else { self.skipAndRelay(outcome, claim: claim, reason: "") }
         }
     }
 
-    private func send(_ split: BatchSplit, _ claim: Claim) {
+    private func sendPartialBatch(_ split: BatchSplit, claim: Claim) {
         guard let request = split.request else { return self.throttle(claim) }
         self.send(body: request) { outcome in
             guard outcome.isSuccess, let partial = outcome.json else {
-                return self.relay(outcome, claim, "the response is not JSON")
+                return self.skipAndRelay(outcome, claim: claim, reason: "the response is not JSON")
             }
             let total = self.summary.parts.count
-            self.hit(claim, "left \(claim.positions.count) of \(total) items unprocessed")
+            self.recordHit(claim, outcome: "left \(claim.positions.count) of \(total) items unprocessed")
             self.respond(rewritten: split.response(from: partial))
         }
     }

@@ -4,14 +4,14 @@ import HTTP
 import JSON
 import RequestFaults
 
-/// An authorized request on its way through the request faults.
+/// An authorized request to which the gateway applies request faults.
 ///
-/// It finds the rules that hit the request, and sends what their effects need to the nodes. The
-/// effects themselves are in `FaultedRequest+Effects.swift`.
+/// It finds the rules that hit the request, and sends the node requests that their effects need.
+/// The effects themselves are in `FaultedRequest+Effects.swift`.
 final class FaultedRequest {
-    /// A hit that a rule has reserved; it must end in `hit` or `skip`.
+    /// A hit that a rule has reserved; it must end in `recordHit` or `releaseClaim`.
     struct Claim {
-        let owner: ActiveRule
+        let owner: ActiveFaultRule
         let number: UInt64
         /// The selected parts of the request.
         var positions: [Int]
@@ -30,14 +30,14 @@ final class FaultedRequest {
     private let source: (bytes: [UInt8], target: Range<Int>, body: Range<Int>)?
     private let operation: String
     /// The fault that the client requested in its query string.
-    private var requested: ActiveRule?
+    private var requested: ActiveFaultRule?
     /// The descriptions of the request's tables, for the effects that look them up.
     private(set) var tables: [String: JSONValue] = [:]
 
     private(set) lazy var body =
         self.source.flatMap { try? JSONValue(parsing: $0.bytes, in: $0.body) } ?? [:]
     private(set) lazy var summary = RequestSummary(operation: self.operation, body: self.body)
-    /// Nil if a node would reject the request regardless of its tables.
+    /// The decoded operation, or nil if a node would reject the request regardless of its tables.
     private(set) lazy var decoded: Operation? = self.source.flatMap {
         let endpoint = ServiceEndpoint(region: self.region.name)
         return try? OperationDecoder.decode(
@@ -50,11 +50,11 @@ final class FaultedRequest {
 
     var gateway: Gateway { self.client.gateway }
     /// Whether the supervisor executes the operation instead of a node.
-    var isOfBackups: Bool {
+    var isBackupOperation: Bool {
         guard let relay = self.relay, let target = self.client.request?.operation else {
             return false
         }
-        return relay.isOfBackups(target, self.client.bytes)
+        return relay.isBackupOperation(target: target, in: self.client.bytes)
     }
 
     init(of client: ClientConnection, in region: Region, _ relay: ServiceRelay?) {
@@ -66,18 +66,18 @@ final class FaultedRequest {
     func start() {
         guard self.client.shouldExecute, let query = self.client.request?.query else { return }
         do throws(GatewayError) {
-            self.requested = try ActiveRule.requested(in: self.client.bytes[query])
+            self.requested = try ActiveFaultRule.requested(in: self.client.bytes[query])
         } catch {
-            return self.refuse(.validation("\(RequestEffect.parameter): \(error.message)"))
+            return self.rejectAsClientError(.validation("\(RequestEffect.parameter): \(error.message)"))
         }
         let needsStreamTable =
             self.operation == "GetRecords" && self.rules.contains { $0.rule.filter.table != nil }
         guard needsStreamTable, case .stream(.records(let iterator, _)) = self.decoded else {
             return self.applyDelays()
         }
-        let question = NodeAPI.AccessRequest { $0.partition = iterator.partition }
-        let target = NodeAPI.access.encode(question).target
-        self.call(HTTPRequestBuilder.control("GET", target, host: "127.0.0.1").bytes()) { outcome in
+        let request = NodeAPI.AccessRequest { $0.partition = iterator.partition }
+        let target = NodeAPI.access.encode(request).target
+        self.callNode(HTTPRequestBuilder.control("GET", target, host: "127.0.0.1").bytes()) { outcome in
             let access: NodeAPI.Access? = try? outcome.json?.decoded()
             self.summary.table = access?.table?.name
             if self.client.shouldExecute { self.applyDelays() }
@@ -86,20 +86,20 @@ final class FaultedRequest {
 
     // MARK: Selection
 
-    private var rules: [ActiveRule] {
+    private var rules: [ActiveFaultRule] {
         let rules = self.gateway.rules.rules
-        guard !self.client.isRouteCheck else { return rules.compactMap(\.forHealthCheck) }
+        guard !self.client.isRoutingHealthCheck else { return rules.compactMap(\.forHealthCheck) }
         return self.requested.map { [$0] + rules } ?? rules
     }
 
     private func applyDelays() {
-        let claims = self.claims(ofDelays: true)
+        let claims = self.reserveHits(forDelays: true)
         guard !claims.isEmpty else { return self.applyEffect() }
         var totalUs: UInt64 = 0
         for claim in claims {
             let latencyUs = claim.rule.latencyUs ?? Self.defaultDelayUs
             totalUs += latencyUs
-            self.hit(claim, "delayed by \(latencyUs / 1_000) ms")
+            self.recordHit(claim, outcome: "delayed by \(latencyUs / 1_000) ms")
         }
         self.client.delay(by: min(totalUs, EffectRule.latencyUsMax) * 1_000) {
             if self.client.shouldExecute { self.applyEffect() }
@@ -107,26 +107,28 @@ final class FaultedRequest {
     }
 
     private func applyEffect() {
-        guard let claim = self.claims(ofDelays: false).first else { return self.pass() }
+        guard let claim = self.reserveHits(forDelays: false).first else { return self.forwardWithoutEffect() }
         self.apply(claim)
     }
 
-    /// Counts the request in each rule that selects it; of the other effects, only one can hit it.
-    private func claims(ofDelays: Bool) -> [Claim] {
+    /// Counts the request in each rule that selects it, and returns the reserved hits.
+    ///
+    /// Any number of delays can hit a request, but only one other effect.
+    private func reserveHits(forDelays: Bool) -> [Claim] {
         var claims: [Claim] = []
-        for owner in self.rules where (owner.rule.effect == .delay) == ofDelays {
+        for owner in self.rules where (owner.rule.effect == .delay) == forDelays {
             let rule = owner.rule
             guard rule.isEndpointFault || !self.operation.isEmpty,
                 rule.filter.admits(self.operation, in: self.region.name),
                 let positions = rule.filter.positions(in: self.summary, region: self.region.name)
             else { continue }
-            if let reason = self.objection(of: rule, at: positions) {
+            if let reason = self.skipReason(for: rule, at: positions) {
                 let isUnrelated =
                     rule.effect == .staleRead
                     ? !self.summary.parts.contains(where: \.kind.isRead)
-                    : rule.effect.objection(to: self.summary) != nil
-                owner.skip(reason, isUnrelated: isUnrelated)
-            } else if let number = owner.rule.counter.match(isAvailable: ofDelays || claims.isEmpty)
+                    : rule.effect.inapplicableReason(for: self.summary) != nil
+                owner.recordSkip(reason, isUnrelated: isUnrelated)
+            } else if let number = owner.rule.counter.match(isAvailable: forDelays || claims.isEmpty)
             {
                 claims.append(Claim(owner: owner, number: number, positions: positions))
             }
@@ -134,8 +136,8 @@ final class FaultedRequest {
         return claims
     }
 
-    private func objection(of rule: EffectRule, at positions: [Int]) -> String? {
-        if let reason = rule.objection(to: self.summary, at: positions) { return reason }
+    private func skipReason(for rule: EffectRule, at positions: [Int]) -> String? {
+        if let reason = rule.inapplicableReason(for: self.summary, at: positions) { return reason }
         guard rule.effect != .error, rule.effect != .delay else { return nil }
         switch self.decoded {
         case nil: return "the request is invalid"
@@ -151,34 +153,35 @@ final class FaultedRequest {
     // MARK: Results
 
     /// Reports a hit in the rule's status, in the history and in the response's header.
-    func hit(_ claim: Claim, _ outcome: String) {
+    func recordHit(_ claim: Claim, outcome: String) {
         let part = claim.positions.first.map { self.summary.parts[$0] }
-        func cut(_ text: String) -> String { String(text.unicodeScalars.prefix(Self.textMax)) }
+        func truncated(_ text: String) -> String { String(text.unicodeScalars.prefix(Self.textMax)) }
         let hit = RuleStatus.Hit {
             ($0.number, $0.region, $0.outcome) = (claim.number, self.region.name, outcome)
-            $0.operation = cut(self.operation)
-            $0.table = (part?.table ?? self.summary.table).map(cut)
-            $0.key = part.flatMap { self.keyText(of: $0, claim.rule.filter) }.map(cut)
+            $0.operation = truncated(self.operation)
+            $0.table = (part?.table ?? self.summary.table).map(truncated)
+            $0.key = part.flatMap { self.keyText(of: $0, claim.rule.filter) }.map(truncated)
         }
-        claim.owner.add(hit)
-        guard !self.client.isRouteCheck else { return }
+        claim.owner.recordHit(hit)
+        guard !self.client.isRoutingHealthCheck else { return }
         if !claim.rule.isEndpointFault { self.client.appliedEffect = claim.rule.effect }
         let definition = claim.owner.definition
         self.client.fault = FaultLabel(id: definition.id, effect: definition.effect)
-        let words = [
+        let fields = [
             definition.id, definition.effect, hit.region, hit.operation, hit.table, hit.key,
         ]
-        let text = words.compactMap { $0 }.joined(separator: " ") + ": " + outcome
-        _ = self.gateway.recorder?.remark("fault", text, at: nil)
+        let text = fields.compactMap { $0 }.joined(separator: " ") + ": " + outcome
+        _ = self.gateway.recorder?.annotate(kind: "fault", text: text, at: nil)
     }
 
     /// Returns a reserved hit to its rule.
-    func skip(_ claim: Claim, _ reason: String) {
-        claim.owner.rule.counter.settle(isHit: false)
-        claim.owner.skip(reason)
+    func releaseClaim(_ claim: Claim, reason: String) {
+        claim.owner.rule.counter.endReservation(isHit: false)
+        claim.owner.recordSkip(reason)
     }
 
-    /// Nil if the key is unknown, as in a put to a table that was not looked up.
+    /// Formats a part's key, or returns nil if it is unknown, as in a put to a table that was not
+    /// looked up.
     private func keyText(of part: RequestSummary.Part, _ filter: RequestFilter) -> String? {
         let given = part.kind == .put ? filter.key?.names : part.attributes.members?.map(\.name)
         let names = (part.index == nil ? self.keyNames[part.table] : nil) ?? given ?? []
@@ -192,19 +195,19 @@ final class FaultedRequest {
     }
 
     /// Returns an error that is the request's fault rather than the service's.
-    func refuse(_ error: ServiceError) {
-        let answer = ErrorAnswer(error)
-        self.client.refuse(status: answer.status, name: answer.name, body: answer.body)
+    func rejectAsClientError(_ error: ServiceError) {
+        let response = InjectedErrorResponse(error)
+        self.client.reject(status: response.status, name: response.name, body: response.body)
     }
 
     // MARK: Calls to nodes
 
     /// Serves the request without an effect.
-    func pass() {
+    func forwardWithoutEffect() {
         // The query string must not reach a node, which would apply or reject the effect.
-        let hasEffectQuery = self.requested != nil && !self.operation.isEmpty && !self.isOfBackups
+        let hasEffectQuery = self.requested != nil && !self.operation.isEmpty && !self.isBackupOperation
         guard hasEffectQuery || !self.overtaken.isEmpty else {
-            return self.client.execute(in: self.region, self.relay)
+            return self.client.sendToBackend(in: self.region, relay: self.relay)
         }
         self.send(then: self.respond)
     }
@@ -222,12 +225,12 @@ final class FaultedRequest {
     ) {
         let overtaken = self.overtaken
         self.client.markSent()
-        self.call(self.nodeRequest(query: query, body: body)) { outcome in
+        self.callNode(self.nodeRequest(query: query, body: body)) { outcome in
             self.gateway.rules.execute(outcome.isSuccess ? overtaken[...] : []) { done(outcome) }
         }
     }
 
-    func call(_ request: [UInt8], done: @escaping (NodeCall.Outcome) -> Void) {
+    func callNode(_ request: [UInt8], done: @escaping (NodeCall.Outcome) -> Void) {
         self.region.dispatch(NodeCall(request, done: done))
     }
 
@@ -260,7 +263,7 @@ final class FaultedRequest {
         )
         for name in names {
             let body: JSONValue = ["TableName": .string(name)]
-            self.call(builder.bytes(body: body.serialized())) { outcome in
+            self.callNode(builder.bytes(body: body.serialized())) { outcome in
                 let json = outcome.json
                 self.tables[name] = json?["Table"]
                 if json?.errorName == "ResourceNotFoundException" { allExist = false }
@@ -272,9 +275,9 @@ final class FaultedRequest {
 
     func respond(_ outcome: NodeCall.Outcome) {
         switch outcome {
-        case .responded(let response, let parser): self.client.answer(response, from: parser)
-        case .unsent(let error): self.client.answer(error)
-        case .lost(let node): self.client.lost(node)
+        case .responded(let response, let parser): self.client.relayResponse(response, from: parser)
+        case .unsent(let error): self.client.fail(with: error)
+        case .lost(let node): self.client.handleLostNode(node)
         }
     }
 

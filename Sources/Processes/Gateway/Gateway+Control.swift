@@ -7,16 +7,16 @@ import Tracing
 
 /// Serves ``GatewayAPI``, on the shared port only.
 extension Gateway {
-    func control(_ client: ClientConnection) {
+    func serveControlRequest(_ client: ClientConnection) {
         var routes = RouteDispatcher(client.method, client.path, query: [], body: client.body) {
-            client.answer(status: $0, .json, $1)
+            client.respond(status: $0, contentType: .json, body: $1)
         }
         // Only a program can send this header; a page in a browser cannot.
         guard client.isControl || client.method != .post else {
             return routes.reject(APIError(403, "POST needs the header x-atoll-control: 1"))
         }
         routes.serve(GatewayAPI.status, self.status(_:))
-        routes.serve(GatewayAPI.usage) { _ in self.ownErrors.report(now: self.loop.now) }
+        routes.serve(GatewayAPI.usage) { _ in self.errorCounts.report(now: self.loop.now) }
         routes.serve(GatewayAPI.setEndpoint, self.setEndpoint)
         routes.serveLater(GatewayAPI.setRequestRules, self.setRequestRules)
         routes.serve(GatewayAPI.requestHits) { _ in RuleHits { $0.rules = self.rules.statuses } }
@@ -26,24 +26,24 @@ extension Gateway {
         routes.serve(GatewayAPI.tolerated) { _ in self.emulation?.tolerated ?? .init() }
         routes.serve(GatewayAPI.drain, self.drain)
         routes.serve(GatewayAPI.reload, self.reload)
-        routes.serve(GatewayAPI.remark, self.remark)
+        routes.serve(GatewayAPI.logEvent, self.annotateHistory)
         routes.serveLater(GatewayAPI.routing) { _, reply throws(APIError) in
             reply.send(converting: try self.globalEndpoint().status)
         }
         routes.serveLater(GatewayAPI.setRouting) { request, reply throws(APIError) in
             let global = try self.globalEndpoint()
-            global.obey(request)
+            global.applyControls(request)
             reply.send(converting: global.status)
         }
         routes.serveLater(GatewayAPI.explain) { request, reply throws(APIError) in
-            guard let door = self.door else {
+            guard let authenticator = self.authenticator else {
                 throw APIError(409, "the topology has no security settings")
             }
-            let status = door.refresh()
+            let status = authenticator.reloadKeys()
             guard request.ask == "explain" else {
                 return reply.send(status, as: GatewayAPI.authStatus)
             }
-            try door.explain(request, RegionDirectory(gateway: self), reply)
+            try authenticator.explain(request, RegionDirectory(gateway: self), reply)
         }
         routes.finish()
     }
@@ -71,9 +71,9 @@ extension Gateway {
         do throws(GatewayError) {
             let wanted = try read()
             if let routes = wanted.routes {
-                self.global?.follow(routes, home: wanted.regions[0].name)
+                self.global?.reconfigure(routes, home: wanted.regions[0].name)
             }
-            try self.follow(wanted.regions)
+            try self.updateRegions(wanted.regions)
         } catch {
             throw APIError(409, error.message)
         }
@@ -90,18 +90,18 @@ extension Gateway {
             }
             node.drain(for: request.ms * 1_000_000)
             return .init {
-                ($0.asked, $0.health) = (node.askedCount, node.health.rawValue)
-                $0.used = region.uses(node)
+                ($0.asked, $0.health) = (node.requestsInFlight, node.health.rawValue)
+                $0.used = region.isInRotation(node)
             }
         }
         throw APIError(404, "unknown node \(request.node)")
     }
 
-    private func remark(_ remark: GatewayAPI.Remark) throws(APIError) -> Acknowledgment {
+    private func annotateHistory(_ annotation: GatewayAPI.Remark) throws(APIError) -> Acknowledgment {
         guard let recorder = self.recorder else {
             throw APIError(409, "no history is being recorded")
         }
-        guard recorder.remark(remark.type ?? "note", remark.text, at: remark.at) else {
+        guard recorder.annotate(kind: annotation.type ?? "note", text: annotation.text, at: annotation.at) else {
             throw APIError(400, "\"type\" must be one of fault, heal, note")
         }
         return Acknowledgment()
@@ -121,7 +121,7 @@ extension Gateway {
         _ request: RequestRules,
         _ reply: RouteReply<RuleHits>
     ) throws(APIError) {
-        let removed: [ActiveRule]
+        let removed: [ActiveFaultRule]
         do throws(GatewayError) { removed = try self.rules.replace(with: request.rules) } catch {
             throw APIError(400, error.message)
         }
@@ -147,20 +147,20 @@ extension Gateway {
     private func status(of region: Region) -> GatewayAPI.Region {
         let (traffic, faults) = (region.traffic, region.faults)
         return .init {
-            ($0.region, $0.port, $0.waiting) = (region.name, region.port, self.waiting(region))
+            ($0.region, $0.port, $0.waiting) = (region.name, region.port, self.waitingClientCount(in: region))
             ($0.reads, $0.writes, $0.errors) = (traffic.reads, traffic.writes, traffic.errors)
             ($0.requests, $0.failures) = (region.requests, region.failures)
-            ($0.retries, $0.refuse) = (region.retries, faults.refuses)
+            ($0.retries, $0.refuse) = (region.retries, faults.rejectsConnections)
             ($0.silent, $0.blackhole) = (faults.isSilent, faults.isSilent)
             $0.deliversInFlight = faults.deliversInFlight
             $0.lateRequests = self.lateRequests.clients(of: region).count
             $0.lateRequestsDropped = region.lateRequestsDropped
-            ($0.error, $0.errorRules) = (faults.answer?.type, faults.rules.count)
+            ($0.error, $0.errorRules) = (faults.errorResponse?.type, faults.rules.count)
             $0.latencyUs = faults.latency / 1_000
             $0.nodes = region.nodes.map { node in
                 .init {
                     ($0.node, $0.health) = (node.name, node.health.rawValue)
-                    ($0.connections, $0.asked) = (node.connectionCount, node.askedCount)
+                    ($0.connections, $0.asked) = (node.connectionCount, node.requestsInFlight)
                     $0.draining = node.isDraining
                 }
             }

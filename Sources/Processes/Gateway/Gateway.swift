@@ -6,42 +6,43 @@ import RequestFaults
 import TLS
 import Tracing
 
-/// The endpoints of all regions: relays requests to live nodes and answers as the service would
-/// when it cannot.
+/// Serves the endpoints of all regions and relays their requests to live nodes.
 ///
-/// One shared port finds the region in the signature's scope, so that a program that only sets
-/// `AWS_ENDPOINT_URL_DYNAMODB` can use several regions; each region has a port of its own besides.
-/// A request is sent to a second node only when it certainly never reached the first. After that
-/// its fate is unknown, and 500 says so: SDKs retry it, as they do with the real service.
+/// If it cannot relay a request, it responds as DynamoDB would. Each region has its own port. A
+/// shared port takes the region from the signature's scope, so a program that only sets
+/// `AWS_ENDPOINT_URL_DYNAMODB` can use several regions.
+///
+/// A request goes to a second node only if it certainly never reached the first. Otherwise its
+/// outcome is unknown and the gateway returns 500, which SDKs retry as they do with DynamoDB.
 public final class Gateway {
     let loop: EventLoop
     let limits: GatewayLimits
-    /// The first one answers requests that name none.
+    /// The regions being served; the first one handles requests that name no region.
     @exclusivity(unchecked) private(set) var regions: [Region]
-    /// Those that have left; connections that are closing still refer to them.
-    private var former: [Region] = []
+    /// Removed regions, kept alive because closing connections still refer to them.
+    private var removedRegions: [Region] = []
     let configuration: GatewayConfiguration
     let isClosedInside: Bool
     var writer: ResponseWriter
-    var ownErrors = OwnErrors()
+    var errorCounts = GatewayErrorCounts()
     let requestLog = RequestLog()
     let startedAt: UInt64
     /// The shared port.
     public private(set) var port: UInt16
     private var listeners: [TCPListener] = []
-    /// Beside 127.0.0.1.
+    /// The address to listen on in addition to 127.0.0.1.
     private let address: ListenAddress
-    /// Keeps the history, when one was asked for.
+    /// Records the history, or is nil if recording is off.
     let recorder: (any TrafficRecorder)?
-    /// Nil when everybody may come in, unseen.
-    let door: (any Door)?
-    /// From its start on, if it has certificates.
+    /// Checks and audits requests, or is nil if all requests are allowed without auditing.
+    let authenticator: (any GatewayAuthenticator)?
+    /// The TLS context, which `start()` sets if the gateway has certificates.
     private(set) var tls: TLSContext?
     let tracer: Tracer?
-    /// Open connections of clients; there is room for so many.
+    /// The open client connections, at most ``GatewayLimits/clientsMax``.
     private(set) var clients: [ObjectIdentifier: ClientConnection] = [:]
     private var sweeper: LoopTimer?
-    /// What the connections of clients hold of their requests.
+    /// The total request bytes that client connections buffer.
     let requestBytes = RequestBytes()
     var lateRequests: LateRequests
     let rules: RuleTable
@@ -56,14 +57,14 @@ public final class Gateway {
     public init(
         _ configuration: GatewayConfiguration,
         recorder: (any TrafficRecorder)? = nil,
-        door: (any Door)? = nil,
+        authenticator: (any GatewayAuthenticator)? = nil,
         on loop: EventLoop
     ) {
         self.loop = loop
         self.startedAt = loop.now
         self.configuration = configuration
         self.isClosedInside = configuration.isClosedInside
-        if configuration.isClosedInside { Dialling.keepToOwnUser() }
+        if configuration.isClosedInside { DialPolicy.restrictToOwnUser() }
         self.limits = configuration.limits
         self.lateRequests = LateRequests(configuration.limits)
         self.rules = RuleTable(configuration.requestRules, configuration.limits, on: loop)
@@ -73,7 +74,7 @@ public final class Gateway {
         self.regions = configuration.regions.map { Region($0, loop, configuration) }
         self.writer = ResponseWriter(seed: loop.now)
         self.recorder = recorder
-        self.door = door
+        self.authenticator = authenticator
         self.cors = configuration.local?.cors
         self.databases = configuration.local?.databases.map {
             LocalDatabases($0, configuration, on: loop)
@@ -92,13 +93,13 @@ public final class Gateway {
         }
     }
 
-    /// Listens on every port and begins to look for nodes.
+    /// Listens on every port and starts the nodes' health checks.
     public func start() throws(LoopError) {
         self.tls = try self.makeTLS()
-        if self.recorder != nil || self.door != nil {
-            self.loop.onTurnEnd = { [recorder, door] in
+        if self.recorder != nil || self.authenticator != nil {
+            self.loop.onTurnEnd = { [recorder, authenticator] in
                 recorder?.flush()
-                door?.flush()
+                authenticator?.flush()
             }
         }
         self.listeners = try self.listen(port: self.port) { self.accept($0, for: nil) }
@@ -112,9 +113,9 @@ public final class Gateway {
         if let port = self.configuration.extraPort, port != self.port {
             self.listeners += try self.loop.listenOnLocalhost(port: port, onAccept: accept)
         }
-        let interval = self.limits.patience.sweepInterval
+        let interval = self.limits.timeouts.sweepInterval
         self.sweeper = self.loop.timer(afterNanoseconds: interval, everyNanoseconds: interval) {
-            self.sweep()
+            self.closeStalledClients()
         }
         if let global = self.global {
             try global.start()
@@ -124,17 +125,18 @@ public final class Gateway {
             self.listeners.append(proxy)
         }
         for region in self.regions {
-            self.global?.noteFaults(of: region)
-            if !region.faults.refuses { try self.listen(for: region) }
+            self.global?.updateFaults(of: region)
+            if !region.faults.rejectsConnections { try self.listen(for: region) }
             for node in region.nodes { node.start() }
         }
     }
 
-    /// For the names by which clients reach this machine, from a container too.
+    /// Creates a TLS context for the names by which clients reach this machine, including from
+    /// containers.
     private func makeTLS() throws(LoopError) -> TLSContext? {
         guard let folder = self.configuration.certificates else { return nil }
         let hosts = ["localhost", "host.docker.internal", RouteName.global.text]
-        let other = self.address.isLoopback || self.address.isEvery ? [] : [self.address.text]
+        let other = self.address.isLoopback || self.address.isWildcard ? [] : [self.address.text]
         let names = hosts.map { "DNS:" + $0 } + (["127.0.0.1"] + other).map { "IP:" + $0 }
         do throws(TLSError) {
             return try TLSContext(try Certificates(in: folder, for: names))
@@ -144,46 +146,46 @@ public final class Gateway {
         }
     }
 
-    /// Closes everything; the gateway is of no use afterwards.
+    /// Closes everything; the gateway cannot be restarted.
     public func stop() {
         for listener in self.listeners { listener.close() }
         self.sweeper?.cancel()
         self.global?.stop()
         for region in self.regions {
-            region.close()
+            region.closeListeners()
             for node in region.nodes { node.stop() }
         }
         for client in self.clients.values { client.tcp.abort() }
         self.databases?.stop()
         self.emulation?.stop()
         self.tracer?.close()
-        guard self.recorder != nil || self.door != nil else { return }
+        guard self.recorder != nil || self.authenticator != nil else { return }
         self.loop.onTurnEnd = nil
         self.recorder?.close()
-        self.door?.close()
+        self.authenticator?.close()
     }
 
-    /// Serves these regions, by these nodes, from now on; faults in force stay so.
+    /// Replaces the regions and their nodes, and keeps the active faults.
     ///
-    /// - Throws: when the port of a new region cannot be had; all else is done even so.
-    func follow(_ wanted: [GatewayConfiguration.Region]) throws(GatewayError) {
+    /// Throws if a new region's port cannot be bound; the other changes still apply.
+    func updateRegions(_ wanted: [GatewayConfiguration.Region]) throws(GatewayError) {
         precondition(!wanted.isEmpty, "a gateway needs a region")
         let before = self.regions
         for region in before where !wanted.contains(where: { $0.name == region.name }) {
-            try self.setFaults(EndpointFaults(refuses: true), of: region.name)
-            region.follow([], on: self.loop)
-            self.former.append(region)
+            try self.setFaults(EndpointFaults(rejectsConnections: true), of: region.name)
+            region.updateNodes([], on: self.loop)
+            self.removedRegions.append(region)
         }
         self.regions = wanted.map { configuration in
             if let known = before.first(where: { $0.name == configuration.name }) {
-                known.follow(configuration.nodes, on: self.loop)
+                known.updateNodes(configuration.nodes, on: self.loop)
                 return known
             }
             let region = Region(configuration, self.loop, self.configuration)
             for node in region.nodes { node.start() }
             return region
         }
-        for region in self.regions where region.listeners.isEmpty && !region.faults.refuses {
+        for region in self.regions where region.listeners.isEmpty && !region.faults.rejectsConnections {
             do throws(LoopError) {
                 try self.listen(for: region)
             } catch {
@@ -204,10 +206,10 @@ public final class Gateway {
     /// Whether the default region serves requests that are signed for a region of another name.
     func isAliasOfDefaultRegion(_ name: String) -> Bool {
         // Clients of a removed region must not write to another region unnoticed.
-        guard !(self.regions + self.former).contains(where: { $0.name == name }) else {
+        guard !(self.regions + self.removedRegions).contains(where: { $0.name == name }) else {
             return false
         }
-        return self.configuration.servesAnyRegion || !RegionName.isOfAWS(name)
+        return self.configuration.servesAnyRegion || !RegionName.isAWSRegion(name)
     }
 
     private func listen(for region: Region) throws(LoopError) {
@@ -222,19 +224,19 @@ public final class Gateway {
             }
             region.listeners.append(named)
         } catch {
-            region.close()
+            region.closeListeners()
             throw error
         }
     }
 
-    /// Listens for this machine, and at the address that lets others in, if there is one.
+    /// Listens on loopback, and on the configured external address if there is one.
     private func listen(
         port: UInt16,
         _ onAccept: @escaping (TCPConnection) -> Void
     ) throws(LoopError) -> [TCPListener] {
-        let first = self.address.isEvery ? self.address : .loopback
+        let first = self.address.isWildcard ? self.address : .loopback
         let listener = try self.loop.listen(port: port, at: first, onAccept: onAccept)
-        guard !self.address.isLoopback, !self.address.isEvery else { return [listener] }
+        guard !self.address.isLoopback, !self.address.isWildcard else { return [listener] }
         do throws(LoopError) {
             let other = try self.loop.listen(
                 port: listener.port,
@@ -249,7 +251,7 @@ public final class Gateway {
     }
 
     private func accept(_ tcp: TCPConnection, for region: Region?, isProxied: Bool = false) {
-        guard self.clients.count < self.limits.clientsMax || self.makeRoom() else {
+        guard self.clients.count < self.limits.clientsMax || self.evictIdleClient() else {
             tcp.abort()
             return
         }
@@ -259,11 +261,12 @@ public final class Gateway {
 
     func clientClosed(_ client: ClientConnection) { self.clients[ObjectIdentifier(client)] = nil }
 
-    /// Closes the connection that was quiet for longest, if it was so for long enough.
-    private func makeRoom() -> Bool {
+    /// Closes the connection that has been idle longest; returns false if none has been idle long
+    /// enough.
+    private func evictIdleClient() -> Bool {
         let now = self.loop.now
-        let spare = self.clients.values.filter { $0.isSpare(now: now) }
-        guard let quietest = spare.min(by: { $0.pace.seenAt < $1.pace.seenAt }) else {
+        let evictable = self.clients.values.filter { $0.isEvictable(now: now) }
+        guard let quietest = evictable.min(by: { $0.pace.seenAt < $1.pace.seenAt }) else {
             return false
         }
         self.clientClosed(quietest)
@@ -271,79 +274,80 @@ public final class Gateway {
         return true
     }
 
-    /// Closes the connections of requests that do not become whole, and of answers nobody reads.
-    private func sweep() {
+    /// Closes connections whose requests stay incomplete or whose responses stay unread.
+    private func closeStalledClients() {
         let now = self.loop.now
-        for client in self.clients.values where client.isOverdue(now: now) { client.tcp.abort() }
-        TCPConnection.shed(
+        for client in self.clients.values where client.hasReadTimedOut(now: now) { client.tcp.abort() }
+        TCPConnection.abortSlowReaders(
             self.clients.values.map(\.tcp),
             beyond: self.limits.unreadBytesMax,
-            patience: self.limits.patience.idle
+            timeout: self.limits.timeouts.idle
         )
     }
 
     // MARK: Requests
 
-    private static let waitsAfter: UInt64 = 1_000_000_000
+    private static let waitingThreshold: UInt64 = 1_000_000_000
 
     /// How many of a region's clients have waited for more than a second.
-    func waiting(_ region: Region) -> Int {
+    func waitingClientCount(in region: Region) -> Int {
         let now = self.loop.now
         return self.clients.values.count {
-            $0.region === region && $0.hasWaited(Self.waitsAfter, now: now)
+            $0.region === region && $0.hasWaited(Self.waitingThreshold, now: now)
         }
     }
 
-    func handle(_ client: ClientConnection, for region: Region) {
-        if !client.isRouteCheck, !client.isOfDashboard { region.noteRequest(at: client.askedAt) }
+    func applyEndpointDelay(to client: ClientConnection, in region: Region) {
+        if !client.isRoutingHealthCheck, !client.isFromDashboard { region.countRequest(at: client.receivedAt) }
         // The recorder has skipped this request, so it must not execute.
         guard !client.isClosed else { return client.dropRequest() }
-        guard !client.isOfDashboard else { return client.knock(for: region) }
+        guard !client.isFromDashboard else { return client.authenticate(for: region) }
         let faults = region.faults
-        guard faults.latency > 0, !faults.refuses, !faults.isSilent else {
-            return self.proceed(client, for: region)
+        guard faults.latency > 0, !faults.rejectsConnections, !faults.isSilent else {
+            return self.applyEndpointFaults(to: client, in: region)
         }
         client.fault = FaultLabel(effect: "slow")
-        client.delay(by: faults.latency) { self.proceed(client, for: region) }
+        client.delay(by: faults.latency) { self.applyEndpointFaults(to: client, in: region) }
     }
 
-    /// Applies the endpoint's faults other than its delay, and passes on what they let through.
-    func proceed(_ client: ClientConnection, for region: Region) {
+    /// Applies the endpoint's faults other than its delay, and authenticates the request if none
+    /// hits it.
+    func applyEndpointFaults(to client: ClientConnection, in region: Region) {
         // The faults may have changed during a delay.
-        if region.faults.refuses {
+        if region.faults.rejectsConnections {
             client.fault = FaultLabel(effect: "refuse")
             client.dropRequest()
             client.tcp.abort()
         } else if region.faults.isSilent {
             client.fault = FaultLabel(effect: "silent")
-            client.swallow(keepsRequest: region.faults.deliversInFlight)
+            client.blackhole(keepsRequest: region.faults.deliversInFlight)
             if client.shouldExecute { region.held.append(client) }
-        } else if let answer = region.faults.answer {
+        } else if let response = region.faults.errorResponse {
             client.fault = FaultLabel(effect: "errors")
-            client.answer(answer)
-        } else if !region.faults.rules.isEmpty, let answer = self.ruled(client, in: region) {
+            client.fail(with: response)
+        } else if !region.faults.rules.isEmpty, let response = self.injectedError(for: client, in: region) {
             client.fault = FaultLabel(effect: "errors")
-            client.answer(answer)
-        } else if client.isHealthCheck, !client.isRouteCheck {
+            client.fail(with: response)
+        } else if client.isHealthCheck, !client.isRoutingHealthCheck {
             let text = "healthy: dynamodb.\(region.name).amazonaws.com "
-            client.answer(status: 200, .text, Array(text.utf8))
+            client.respond(status: 200, contentType: .text, body: Array(text.utf8))
         } else {
-            client.knock(for: region)
+            client.authenticate(for: region)
         }
     }
 
     // MARK: Faults
 
-    /// The error that a rule has for this request.
-    private func ruled(_ client: ClientConnection, in region: Region) -> ErrorAnswer? {
-        if client.isHealthCheck, client.isRouteCheck {
-            return region.faults.rules.first { $0.strikes("", on: { [] }) }?.answer
+    /// Returns the error of the first endpoint rule that matches the request.
+    private func injectedError(for client: ClientConnection, in region: Region) -> InjectedErrorResponse? {
+        if client.isHealthCheck, client.isRoutingHealthCheck {
+            return region.faults.rules.first { $0.matches("", on: { [] }) }?.errorResponse
         }
         guard client.shouldExecute, let (bytes, target, body) = client.operation else { return nil }
         let operation = RequestNames.operation(of: bytes[target])
         // The body is read once at most, however many rules there are.
         lazy var tables = RequestNames.tables(of: operation, in: bytes, body: body)
-        return region.faults.rules.first { $0.strikes(operation, on: { tables }) }?.answer
+        return region.faults.rules.first { $0.matches(operation, on: { tables }) }?.errorResponse
     }
 
     /// Replaces the faults of a region's endpoint.
@@ -356,7 +360,7 @@ public final class Gateway {
             )
         }
         let before = region.faults
-        if before.refuses && !faults.refuses {
+        if before.rejectsConnections && !faults.rejectsConnections {
             do throws(LoopError) {
                 try self.listen(for: region)
             } catch {
@@ -364,31 +368,31 @@ public final class Gateway {
             }
         }
         region.faults = faults
-        self.global?.noteFaults(of: region)
-        if faults.refuses && !before.refuses {
-            region.close()
+        self.global?.updateFaults(of: region)
+        if faults.rejectsConnections && !before.rejectsConnections {
+            region.closeListeners()
             region.held = []
             for client in self.lateRequests.clients(of: region) { client.dropRequest() }
         }
         for client in self.clients.values
         where client.portRegion === region || client.region === region {
-            if faults.refuses {
+            if faults.rejectsConnections {
                 client.fault = FaultLabel(effect: "refuse")
                 client.dropRequest()
             }
-            if faults.refuses || client.isSwallowed && !faults.isSilent && client.silencedBy == nil
+            if faults.rejectsConnections || client.isBlackholed && !faults.isSilent && client.silencedBy == nil
             {
                 client.tcp.abort()
             } else if faults.isSilent, client.isWaiting, !self.barriers.holds(client) {
                 client.fault = FaultLabel(effect: "silent")
-                client.swallow(keepsRequest: faults.deliversInFlight)
+                client.blackhole(keepsRequest: faults.deliversInFlight)
             }
         }
-        region.deliverHeld()
+        region.releaseHeldRequests()
     }
 }
 
-/// Why a gateway could not start, or not do what it was told.
+/// An error in starting or reconfiguring a gateway.
 public enum GatewayError: Error, Equatable, Sendable {
     case unknownRegion(String, known: [String])
     case cannotListen(String)

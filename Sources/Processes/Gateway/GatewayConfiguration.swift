@@ -5,12 +5,12 @@ public import HTTP
 import JSON
 public import Tracing
 
-/// What a gateway serves: regions with their ports and nodes.
+/// The regions, ports, nodes and options of a gateway.
 public struct GatewayConfiguration: Sendable {
     public struct Node: Sendable {
         public var name: String
         public var port: UInt16
-        /// It drains for good.
+        /// Whether the node is draining permanently.
         public var isLeaving: Bool
 
         public init(name: String, port: UInt16, isLeaving: Bool = false) {
@@ -25,7 +25,7 @@ public struct GatewayConfiguration: Sendable {
         /// Zero takes any free port.
         public var port: UInt16
         public var nodes: [Node]
-        /// In force from the start.
+        /// The faults that are active at startup.
         public var faults = EndpointFaults.none
 
         public init(name: String, port: UInt16, nodes: [Node]) {
@@ -35,15 +35,15 @@ public struct GatewayConfiguration: Sendable {
         }
     }
 
-    /// A global endpoint, for this machine alone.
+    /// The configuration of the global endpoint, which only this machine can reach.
     public struct Routes: Sendable {
         var settings: RoutingSettings
         var regions: [RoutedRegion]
-        /// Of the proxy at 127.0.0.1, and of each region at its own address.
+        /// The port of the proxy at 127.0.0.1, and of each region at its own address.
         var port: UInt16
         var dnsPort: UInt16
-        /// In force from the start.
-        var orders = GatewayAPI.RoutingRequest()
+        /// The routing controls at startup.
+        var controls = GatewayAPI.RoutingRequest()
 
         public init(
             _ settings: RoutingSettings,
@@ -57,30 +57,30 @@ public struct GatewayConfiguration: Sendable {
             self.dnsPort = dnsPort
         }
 
-        /// Takes a `GatewayAPI.RoutingRequest` as JSON.
-        public mutating func setOrders(_ text: String) throws(GatewayError) {
-            self.orders = try decoded(text, option: "--routes")
+        /// Sets the routing controls from a `GatewayAPI.RoutingRequest` as JSON.
+        public mutating func setControls(_ text: String) throws(GatewayError) {
+            self.controls = try decoded(text, option: "--routes")
         }
     }
 
     /// The port for all regions; zero takes any free port.
     public var port: UInt16
-    /// The first region also answers unsigned requests.
+    /// The regions to serve; the first one also handles unsigned requests.
     public var regions: [Region]
     public var limits: GatewayLimits
-    /// Where clients may come from beside this machine.
+    /// The address on which remote clients can connect.
     public var address = ListenAddress.loopback
-    /// The folder of its certificate; with one, each port takes TLS as well.
+    /// The certificate folder; if it is set, every port also accepts TLS.
     public var certificates: String?
-    /// Only processes of its own user are taken for nodes, or may ask its own endpoints.
+    /// Whether only processes of the gateway's user may act as nodes or call its control API.
     public var isClosedInside = false
-    /// Where nodes are that run elsewhere, by port.
+    /// The hosts of remote nodes, by port.
     public var hosts: [UInt16: String] = [:]
-    /// Which operations read items and which change them, for the figures of a region's traffic.
+    /// Classifies operations as reads or writes, for the traffic metrics.
     public var operations = OperationKinds()
-    /// Where the supervisor answers for the services beside DynamoDB, and for backups.
+    /// The supervisor's port for backups and for services other than DynamoDB.
     public var servicesPort: UInt16?
-    /// Where spans go; nil for nowhere.
+    /// The destination of trace spans, or nil if tracing is off.
     public var traces: TraceSettings?
     public var routes: Routes?
     /// Whether the first region also serves the AWS regions that the cluster lacks.
@@ -91,7 +91,7 @@ public struct GatewayConfiguration: Sendable {
     public var emulation: EmulationSettings?
     /// A second port for all regions, on `localhost` only.
     public var extraPort: UInt16?
-    /// Reads regions and routes anew when `POST /_atoll/reload` says that they have changed.
+    /// Rereads regions and routes for `POST /_atoll/reload`.
     public var reload: (@Sendable () throws(GatewayError) -> GatewayConfiguration)?
 
     /// The request faults that are active from the start; they have been validated.
@@ -133,34 +133,38 @@ private func decoded<Value: Decodable>(_ text: String, option: String) throws(Ga
     }
 }
 
-/// Bounds of everything that could grow, and the times of the health checks, in nanoseconds.
+/// The gateway's resource limits and health check timings, with times in nanoseconds.
 ///
-/// The size of one request is bounded by the HTTP parser (16 MB, DynamoDB's own limit), that of one
-/// response by what a connection may keep for its peer, and a client has one request under way at a
-/// time.
+/// The HTTP parser limits the size of a request (16 MB, DynamoDB's own limit), and a connection's
+/// outbound buffer limits that of a response. A client has one request in flight at a time.
 public struct GatewayLimits: Sendable {
     public var clientsMax = 8192
-    public var patience = ClientPatience()
-    /// Bytes of later requests that a client may send ahead before it is no longer read.
+    public var timeouts = HTTPClientTimeouts()
+    /// The pipelined bytes that a client may send before the gateway stops reading.
     public var pipelinedBytesMax = 1 << 20
-    /// Bytes waiting for a slow client before its next request is begun.
+    /// The unsent response bytes above which a client's next request has to wait.
     public var clientBacklogBytesMax = 1 << 20
-    /// Bytes of answers that may wait for all clients together, beyond their patience when idle.
+    /// The total unread response bytes above which clients past their idle timeout are
+    /// disconnected.
     public var unreadBytesMax = 128 << 20
-    /// Bytes of all clients' requests, whole or not; beyond it a long one that grows is refused.
+    /// The total buffered request bytes above which long, incomplete requests are rejected.
     public var requestBytesMax = 1 << 30
-    /// A request up to this length is taken whatever the others hold.
+    /// Requests up to this length are exempt from ``requestBytesMax``.
     public var shortRequestBytes = 32 << 10
-    /// Many: a node lets short work pass long work, and the queue here does not.
+    /// The size limit of each node's connection pool.
+    ///
+    /// It is high because a node lets short requests overtake long ones, and the gateway's queue
+    /// does not.
     public var connectionsPerNodeMax = 1024
     /// Whether single-item requests share one connection per node.
     public var usesChannels = true
-    /// One that has not been used for so long, or twice that, is closed.
+    /// A node connection is closed after it has been unused for one to two times this interval.
     public var idleConnectionAge: UInt64 = 15_000_000_000
-    /// Of a node's answers that are longer than this, so many are read at a time.
-    public var shortAnswerBytes = 60 << 10
-    public var longAnswersMax = 4
-    /// Requests of a region that wait for a connection.
+    /// The length above which a response is long; only ``longResponsesMax`` of those are read from
+    /// a node at once.
+    public var shortResponseBytes = 60 << 10
+    public var longResponsesMax = 4
+    /// The most requests per region that may wait for a connection.
     public var waitingRequestsMax = 4096
     /// Requests of all regions that a fault has delayed and whose clients will get no response.
     public var lateRequestsMax = 4096
@@ -169,31 +173,32 @@ public struct GatewayLimits: Sendable {
     /// The interval in a region that has had no request for ``idleAfter``.
     public var idleHealthInterval: UInt64 = 500_000_000
     public var idleAfter: UInt64 = 2_000_000_000
-    /// Between attempts to reach a node that is down.
+    /// The interval between attempts to reach a node that is down.
     public var retryInterval: UInt64 = 50_000_000
     /// How long requests wait for a node that is still starting, instead of failing.
     public var startupGrace: UInt64 = 0
     /// The interval between attempts to reach a node during ``startupGrace``.
     var startupRetryInterval: UInt64 = 2_000_000
-    /// A node without an answer for so long gets no more requests while others do answer.
+    /// The silence after which a node gets no more requests, as long as other nodes respond.
     public var suspectAfter: UInt64 = 600_000_000
-    /// A node without an answer for so long is given up, and what it was asked is answered with
-    /// 500.
+    /// The silence after which a node counts as down and its requests in flight fail with 500.
     public var downAfter: UInt64 = 3_000_000_000
-    /// For so long a node may be drained by one order.
+    /// The longest drain that one request may set.
     public var drainMax: UInt64 = 3_600_000_000_000
-    /// Requests of other services than DynamoDB that the supervisor has at a time.
+    /// The most requests that may be in flight to the supervisor's services.
     public var serviceCallsMax = 128
-    /// Of the body of one, inflated.
+    /// The maximum decompressed body size of a request to the supervisor's services.
     public var serviceCallBytesMax = 4 << 20
-    public var serviceCallPatience: UInt64 = 60_000_000_000
+    public var serviceCallTimeout: UInt64 = 60_000_000_000
 
     public init() {}
 }
 
 extension HTTPLimits {
-    /// Whatever a node can send: items may be many times as long in JSON as they count.
-    static let ofAnswers: HTTPLimits = {
+    /// Limits that accept any response from a node.
+    ///
+    /// An item's JSON can be many times its size as DynamoDB counts it.
+    static let forResponses: HTTPLimits = {
         var limits = HTTPLimits()
         limits.bodyBytesMax = TCPConnection.outboundBytesMaxDefault
         return limits

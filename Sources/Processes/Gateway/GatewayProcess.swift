@@ -2,32 +2,32 @@ public import EventLoop
 import Glibc
 import TLS
 
-/// A gateway as a process of its own: serves until it is told to stop.
+/// Runs a gateway as its own process.
 public enum GatewayProcess {
-    /// - Throws: when a port cannot be had.
+    /// Serves until the process is signalled to stop, or throws if a port cannot be bound.
     public static func run(
         _ configuration: GatewayConfiguration,
         recorder: (EventLoop) throws(LoopError) -> (any TrafficRecorder)?,
-        door: (EventLoop) throws(LoopError) -> (any Door)?,
+        authenticator: (EventLoop) throws(LoopError) -> (any GatewayAuthenticator)?,
         diesWithParent: Bool
     ) throws(GatewayError) {
         raiseFileDescriptorLimit()
-        let book: HostBook?
+        let book: HostDirectory?
         do throws(TLSError) {
-            book = configuration.hosts.isEmpty ? nil : try HostsKey.book(of: configuration.hosts)
+            book = configuration.hosts.isEmpty ? nil : try HostsKey.hostDirectory(of: configuration.hosts)
         } catch {
             throw .malformed(error.message)
         }
         do throws(LoopError) {
             let loop = try EventLoop()
-            loop.hostBook = book
+            loop.hostDirectory = book
             if diesWithParent { try loop.dieWithParent { loop.stop() } }
             try loop.onSignal(SIGTERM) { loop.stop() }
             try loop.onSignal(SIGINT) { loop.stop() }
             let gateway = Gateway(
                 configuration,
                 recorder: try recorder(loop),
-                door: try door(loop),
+                authenticator: try authenticator(loop),
                 on: loop
             )
             try gateway.start()

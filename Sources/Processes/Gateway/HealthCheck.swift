@@ -3,7 +3,7 @@ import HTTP
 import HTTPClient
 
 /// Records when a region had its last request, so that an idle one is checked less often.
-final class Activity {
+final class RegionActivity {
     private let idleAfter: UInt64
     @exclusivity(unchecked) var lastRequestAt: UInt64
 
@@ -14,22 +14,23 @@ final class Activity {
 
 /// Sends `GET /` to a node periodically on one connection, and reports the node's health.
 final class HealthCheck {
-    /// How a node's answer begins that some others of its region do not hear.
-    private static let partial = Array("not heard by all".utf8)
+    /// The start of the response from a node that cannot reach some peers in its region.
+    private static let partialPrefix = Array("not heard by all".utf8)
     private static let request =
         HTTPRequestBuilder(method: "GET", target: "/", host: "127.0.0.1").bytes()
 
-    private let activity: Activity
+    private let activity: RegionActivity
     private let port: UInt16
     private let loop: EventLoop
     private let limits: GatewayLimits
-    private let report: (NodePool.Health) -> Void
+    private let report: (NodeConnectionPool.Health) -> Void
     private var tcp: TCPConnection?
     private var isConnecting = false
     private var isStopped = false
-    /// When the question under way was asked, later by what the gateway itself stood still for;
-    /// nil between questions.
-    private var askedAt: UInt64?
+    /// When the check in flight was sent, or nil between checks.
+    ///
+    /// It is moved forward by any time for which the gateway itself was stalled.
+    private var sentAt: UInt64?
     /// When the timer should fire.
     private var dueAt: UInt64 = 0
     private var timer: LoopTimer?
@@ -40,8 +41,8 @@ final class HealthCheck {
         _ port: UInt16,
         _ loop: EventLoop,
         _ limits: GatewayLimits,
-        _ activity: Activity,
-        _ report: @escaping (NodePool.Health) -> Void
+        _ activity: RegionActivity,
+        _ report: @escaping (NodeConnectionPool.Health) -> Void
     ) {
         self.activity = activity
         self.port = port
@@ -52,7 +53,7 @@ final class HealthCheck {
 
     func start() {
         self.graceEndsAt = self.loop.now + self.limits.startupGrace
-        self.ask()
+        self.runCheck()
     }
 
     func stop() {
@@ -61,41 +62,42 @@ final class HealthCheck {
         self.tcp?.abort()
     }
 
-    /// Asks without waiting for the interval.
-    func now() {
-        guard !self.isStopped, self.askedAt == nil, !self.isConnecting else { return }
+    /// Runs a check without waiting for the interval.
+    func checkNow() {
+        guard !self.isStopped, self.sentAt == nil, !self.isConnecting else { return }
         self.timer?.cancel()
-        self.ask()
+        self.runCheck()
     }
 
-    private func again(after delay: UInt64) {
+    private func scheduleCheck(after delay: UInt64) {
         guard !self.isStopped else { return }
         self.timer?.cancel()
         self.dueAt = self.loop.now + delay
-        self.timer = self.loop.timer(afterNanoseconds: delay) { self.ask() }
+        self.timer = self.loop.timer(afterNanoseconds: delay) { self.runCheck() }
     }
 
-    private func ask() {
+    private func runCheck() {
         guard !self.isStopped else { return }
-        if var askedAt = self.askedAt {
+        if var sentAt = self.sentAt {
             let now = self.loop.now
-            // A gateway that was paused or busy has not listened: the answer may be here, unread.
-            askedAt += now - min(now, max(self.dueAt, askedAt))
-            self.askedAt = askedAt
-            let silence = now - askedAt
+            // Discount the time for which the gateway was paused or busy: the response may be
+            // waiting unread.
+            sentAt += now - min(now, max(self.dueAt, sentAt))
+            self.sentAt = sentAt
+            let silence = now - sentAt
             if silence >= self.limits.downAfter {
                 self.report(.down)
                 self.tcp?.abort()
             } else if silence >= self.limits.suspectAfter {
                 self.report(.suspect)
             }
-            self.again(after: min(self.limits.healthInterval, self.limits.suspectAfter / 2))
+            self.scheduleCheck(after: min(self.limits.healthInterval, self.limits.suspectAfter / 2))
             return
         }
         guard let tcp = self.tcp else { return self.connect() }
-        self.askedAt = self.loop.now
+        self.sentAt = self.loop.now
         tcp.write(Self.request)
-        self.again(after: self.limits.healthInterval)
+        self.scheduleCheck(after: self.limits.healthInterval)
     }
 
     private func connect() {
@@ -106,45 +108,46 @@ final class HealthCheck {
             switch result {
             case .success(let tcp):
                 self.tcp = tcp
-                tcp.readResponses { self.received($0) }
-                tcp.onClose = { _ in self.closed() }
-                if self.isStopped { tcp.abort() } else { self.ask() }
+                tcp.readResponses { self.handleResponse($0) }
+                tcp.onClose = { _ in self.handleClose() }
+                if self.isStopped { tcp.abort() } else { self.runCheck() }
             case .failure: self.retry(reporting: .down)
             }
         }
     }
 
-    private func received(_ response: ReceivedResponse) {
-        self.askedAt = nil
+    private func handleResponse(_ response: ReceivedResponse) {
+        self.sentAt = nil
         // A node that is cut off from its region returns 503. It is only suspect, because it
         // still serves eventually consistent reads.
         guard response.status == 200 else {
             return self.retry(reporting: response.status == 503 ? .suspect : .down)
         }
         self.graceEndsAt = 0
-        self.report(response.body.starts(with: Self.partial) ? .partial : .healthy)
+        self.report(response.body.starts(with: Self.partialPrefix) ? .partial : .healthy)
         let (now, limits) = (self.loop.now, self.limits)
         let isIdle = self.activity.isIdle(now: now)
         let interval = isIdle ? limits.idleHealthInterval : limits.healthInterval
         // All nodes are checked at the same multiples, so the gateway wakes once for them.
-        self.again(after: interval - now % interval)
+        self.scheduleCheck(after: interval - now % interval)
     }
 
     /// During the grace period the node's health stays unknown, which keeps requests queued.
-    private func retry(reporting health: NodePool.Health) {
+    private func retry(reporting health: NodeConnectionPool.Health) {
         guard self.loop.now >= self.graceEndsAt else {
-            return self.again(after: self.limits.startupRetryInterval)
+            return self.scheduleCheck(after: self.limits.startupRetryInterval)
         }
         self.report(health)
-        self.again(after: self.limits.retryInterval)
+        self.scheduleCheck(after: self.limits.retryInterval)
     }
 
-    private func closed() {
+    private func handleClose() {
         self.tcp = nil
-        let wasAsked = self.askedAt.take() != nil
+        let wasInFlight = self.sentAt.take() != nil
         guard !self.isStopped else { return }
-        // An end between questions may be an idle time-out; a refused connection tells the rest.
-        if wasAsked { self.report(.down) }
-        self.again(after: 0)
+        // A close between checks may be an idle timeout. Reconnecting shows whether the node is
+        // down.
+        if wasInFlight { self.report(.down) }
+        self.scheduleCheck(after: 0)
     }
 }

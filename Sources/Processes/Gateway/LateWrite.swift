@@ -3,7 +3,7 @@ import RequestFaults
 
 /// A write whose client got no success, and which executes later.
 final class LateWrite {
-    /// What decides whether another request overtakes the write.
+    /// The details that decide whether another request overtakes the write.
     struct Target {
         var summary: RequestSummary
         var body: JSONValue
@@ -11,7 +11,7 @@ final class LateWrite {
         var keyNames: [String: [String]]
     }
 
-    let rule: ActiveRule
+    let rule: ActiveFaultRule
     let byteCount: Int
     /// Nil if the write waits for the removal of its rule.
     private let target: Target?
@@ -22,7 +22,7 @@ final class LateWrite {
     private var outcome: NodeCall.Outcome?
     private var observers: [(NodeCall.Outcome) -> Void] = []
 
-    init(_ request: [UInt8], in region: Region, heldBy rule: ActiveRule, target: Target?) {
+    init(_ request: [UInt8], in region: Region, heldBy rule: ActiveFaultRule, target: Target?) {
         (self.request, self.region, self.rule, self.target) = (request, region, rule, target)
         self.byteCount = request.count
     }

@@ -10,29 +10,29 @@ import Primitives
 public struct LeaderCache {
     private struct Table {
         let attribute: [UInt8]
-        /// Sorted and disjoint.
+        /// The token ranges with a known leader, sorted and disjoint.
         var ranges: [(tokens: ClosedRange<UInt64>, node: Int)] = []
     }
 
-    /// At this many hints the cache starts again, which also forgets deleted tables.
+    /// The number of hints after which the cache is cleared, which also drops deleted tables.
     private static let hintsMax = 16_384
 
-    /// By the hash of the table's name.
+    /// The tables, keyed by the hash of their names.
     private var tables: [UInt64: Table] = [:]
-    private var hints = 0
+    private var hintCount = 0
 
     public init() {}
 
     /// Records a hint; `node` is the caller's number for the node that it names.
-    public mutating func learn(_ hint: LeaderHint, node: Int) {
-        if self.hints == Self.hintsMax { self = LeaderCache() }
-        self.hints += 1
+    public mutating func record(_ hint: LeaderHint, node: Int) {
+        if self.hintCount == Self.hintsMax { self = LeaderCache() }
+        self.hintCount += 1
         let name = XXHash64.hash(hint.table)
         var table = self.tables.removeValue(forKey: name) ?? Table(attribute: hint.attribute)
         if table.attribute != hint.attribute { table = Table(attribute: hint.attribute) }
         table.ranges.removeAll { $0.tokens.overlaps(hint.tokens) }
-        let place = table.ranges.firstIndex { $0.tokens.lowerBound > hint.tokens.upperBound }
-        table.ranges.insert((hint.tokens, node), at: place ?? table.ranges.count)
+        let index = table.ranges.firstIndex { $0.tokens.lowerBound > hint.tokens.upperBound }
+        table.ranges.insert((hint.tokens, node), at: index ?? table.ranges.count)
         self.tables[name] = table
     }
 
@@ -79,13 +79,13 @@ public struct LeaderCache {
         guard needsLeader, let name, let item, let table = self.tables[name],
             let token = try Self.token(of: table.attribute, JSONReader(body, at: item))
         else { return nil }
-        let place = table.ranges.indices.bisect {
+        let index = table.ranges.indices.bisect {
             table.ranges[$0].tokens.upperBound >= token
         }
-        guard place < table.ranges.count, table.ranges[place].tokens.contains(token) else {
+        guard index < table.ranges.count, table.ranges[index].tokens.contains(token) else {
             return nil
         }
-        return table.ranges[place].node
+        return table.ranges[index].node
     }
 
     /// Returns the token of a partition key attribute in the object at the reader's offset.

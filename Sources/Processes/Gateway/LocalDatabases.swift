@@ -22,10 +22,10 @@ public enum DatabaseError: Error {
     case limitReached(String)
     case unavailable(String)
 
-    fileprivate var answer: ErrorAnswer {
+    fileprivate var response: InjectedErrorResponse {
         switch self {
         // SDKs would retry LimitExceededException, although only the user can make room.
-        case .limitReached(let message): .refused(403, message)
+        case .limitReached(let message): .rejected(status: 403, message: message)
         case .unavailable(let message): .unavailable(message)
         }
     }
@@ -46,14 +46,14 @@ final class LocalDatabases {
     }
 
     /// Takes over the request, or returns false if it belongs to the main cluster.
-    func takes(_ request: HTTPRequest, of client: ClientConnection, service: String?) -> Bool {
+    func forwardIfSeparateDatabase(_ request: HTTPRequest, of client: ClientConnection, service: String?) -> Bool {
         // Atoll's own commands use the region's port or do not sign.
         guard client.portRegion == nil, !request.accessKey.isEmpty else { return false }
         do throws(DatabaseError) {
             guard let database = try self.database(for: request, client.bytes) else { return false }
-            try database.pass(client, service: service)
+            try database.forwardWhenReady(client, service: service)
         } catch {
-            client.answer(error.answer)
+            client.fail(with: error.response)
         }
         return true
     }
@@ -118,9 +118,9 @@ private final class LocalDatabase {
         self.region = Region(.init(name: name, port: 0, nodes: []), all.loop, all.configuration)
     }
 
-    func pass(_ client: ClientConnection, service: String?) throws(DatabaseError) {
+    func forwardWhenReady(_ client: ClientConnection, service: String?) throws(DatabaseError) {
         if let services = self.services {
-            return client.deliver(to: self.region, services, service: service)
+            return client.forwardThroughRequestFaults(to: self.region, relay: services, service: service)
         }
         guard self.waiting.count < self.configuration.limits.waitingRequestsMax else {
             throw .unavailable("Too many requests are waiting for this database to start.")
@@ -129,7 +129,7 @@ private final class LocalDatabase {
         self.all.startNext()
     }
 
-    /// Asks the cluster to stop, and returns the process to wait for.
+    /// Signals the cluster to stop, and returns the process to wait for.
     func stop() -> Int32? {
         self.waiting = []
         self.disconnect()
@@ -156,10 +156,10 @@ private final class LocalDatabase {
         self.poll.take()?.cancel()
         let waiting = self.takeWaiting()
         let name = "the node of database \(self.number)"
-        self.region.follow([.init(name: name, port: ports.node)], on: self.loop)
+        self.region.updateNodes([.init(name: name, port: ports.node)], on: self.loop)
         self.services = ServiceRelay(port: ports.services, self.loop, self.configuration)
         for (client, service) in waiting {
-            client.deliver(to: self.region, self.services, service: service)
+            client.forwardThroughRequestFaults(to: self.region, relay: self.services, service: service)
         }
         self.all.startNext()
     }
@@ -168,14 +168,14 @@ private final class LocalDatabase {
         self.process = nil
         let waiting = self.takeWaiting()
         self.disconnect()
-        for (client, _) in waiting { client.answer(error.answer) }
+        for (client, _) in waiting { client.fail(with: error.response) }
         self.all.startNext()
     }
 
     private func disconnect() {
         self.poll.take()?.cancel()
         self.services = nil
-        self.region.follow([], on: self.loop)
+        self.region.updateNodes([], on: self.loop)
     }
 
     private func takeWaiting() -> [(client: ClientConnection, service: String?)] {

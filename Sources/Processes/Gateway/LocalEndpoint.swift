@@ -15,18 +15,18 @@ public struct LocalEndpoint: Sendable {
 
 extension ClientConnection {
     /// Responds to a CORS preflight or a health check; returns false for any other request.
-    func respondsAsLocal(to request: HTTPRequest) -> Bool {
+    func respondAsDynamoDBLocal(to request: HTTPRequest) -> Bool {
         if request.method == .options {
             let isAllowed = !self.corsHeaders.isEmpty
             let text = isAllowed ? "" : "-cors does not allow this origin and path\n"
-            self.answer(status: isAllowed ? 200 : 403, .text, Array(text.utf8))
+            self.respond(status: isAllowed ? 200 : 403, contentType: .text, body: Array(text.utf8))
             return true
         }
-        guard self.isHealthCheck, !self.isRouteCheck,
+        guard self.isHealthCheck, !self.isRoutingHealthCheck,
             self.gateway.emulation?.settings.emulator != .moto
         else { return false }
         // Health checks written for DynamoDB Local wait for status 400.
-        self.answer(.missingToken)
+        self.fail(with: .missingToken)
         return true
     }
 }

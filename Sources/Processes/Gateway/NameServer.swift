@@ -1,9 +1,9 @@
 import EventLoop
 
-/// Carries the messages of DNS, over UDP and over TCP (RFC 1035 §4.2).
+/// Serves DNS messages over UDP and TCP (RFC 1035 §4.2).
 final class NameServer {
     private static let connectionsMax = 64
-    /// A connection is closed after so many nanoseconds, whatever it does.
+    /// The nanoseconds after which a connection is closed, even if it is active.
     private static let connectionAge: UInt64 = 10_000_000_000
     private static let unreadBytesMax = 64 << 10
 
@@ -40,7 +40,7 @@ final class NameServer {
         var unread: ArraySlice<UInt8> = []
         tcp.onRead = { bytes in
             unread = ArraySlice(Array(unread) + bytes)
-            // Each message follows its length, of two bytes.
+            // Each message has a two-byte length prefix.
             while unread.count >= 2 {
                 let end = 2 + unread.prefix(2).reduce(0) { $0 << 8 | Int($1) }
                 guard unread.count >= end else { return }

@@ -7,27 +7,27 @@ import RequestFaults
 protocol NodeCaller: AnyObject {
     /// False once the request no longer needs to be sent.
     var shouldExecute: Bool { get }
-    var isRouteCheck: Bool { get }
+    var isRoutingHealthCheck: Bool { get }
     var method: HTTPMethod { get }
 
     func appendRequest(to upstream: TCPConnection)
-    func answer(_ response: HTTPResponse, from parser: ResponseParser)
+    func relayResponse(_ response: HTTPResponse, from parser: ResponseParser)
     /// Reports that no node received the request.
-    func answer(_ error: ErrorAnswer)
+    func fail(with error: InjectedErrorResponse)
     /// Reports that the connection to a node failed after the request was sent.
-    func lost(_ node: String)
+    func handleLostNode(_ node: String)
 }
 
 /// A request that the gateway sends for a fault, independently of any client's connection.
 final class NodeCall: NodeCaller {
     enum Outcome {
         case responded(HTTPResponse, ResponseParser)
-        case unsent(ErrorAnswer)
+        case unsent(InjectedErrorResponse)
         case lost(node: String)
     }
 
     let shouldExecute = true
-    let isRouteCheck = false
+    let isRoutingHealthCheck = false
     let method = HTTPMethod.post
     private let request: [UInt8]
     private let done: (Outcome) -> Void
@@ -39,12 +39,12 @@ final class NodeCall: NodeCaller {
 
     func appendRequest(to upstream: TCPConnection) { upstream.append { $0 += self.request } }
 
-    func answer(_ response: HTTPResponse, from parser: ResponseParser) {
+    func relayResponse(_ response: HTTPResponse, from parser: ResponseParser) {
         self.done(.responded(response, parser))
     }
 
-    func answer(_ error: ErrorAnswer) { self.done(.unsent(error)) }
-    func lost(_ node: String) { self.done(.lost(node: node)) }
+    func fail(with error: InjectedErrorResponse) { self.done(.unsent(error)) }
+    func handleLostNode(_ node: String) { self.done(.lost(node: node)) }
 }
 
 extension NodeCall.Outcome {
@@ -52,7 +52,7 @@ extension NodeCall.Outcome {
     init(success body: JSONValue, writer: inout ResponseWriter) {
         var bytes: [UInt8] = []
         writer.append(ResponseHead(status: 200), body: body.serialized(), to: &bytes)
-        var parser = ResponseParser(limits: .ofAnswers)
+        var parser = ResponseParser(limits: .forResponses)
         parser.append(bytes)
         let response = try? parser.next()
         self = response.map { .responded($0, parser) } ?? .lost(node: "the rewritten response")

@@ -15,7 +15,7 @@ final class NodeChannel {
 
     private static let retryInterval: UInt64 = 1_000_000_000
 
-    private unowned let pool: NodePool
+    private unowned let pool: NodeConnectionPool
     private let loop: EventLoop
     @exclusivity(unchecked) private var state = State.closed(retryAt: 0)
     @exclusivity(unchecked) private var tcp: TCPConnection?
@@ -24,7 +24,7 @@ final class NodeChannel {
     @exclusivity(unchecked) private var clients: [ClientConnection?] = []
     @exclusivity(unchecked) private var freeSlots: [Int] = []
 
-    init(_ pool: NodePool, _ loop: EventLoop) { (self.pool, self.loop) = (pool, loop) }
+    init(_ pool: NodeConnectionPool, _ loop: EventLoop) { (self.pool, self.loop) = (pool, loop) }
 
     var isConnected: Bool { self.tcp != nil }
     var requestsInFlight: Int { self.clients.count - self.freeSlots.count }
@@ -61,49 +61,49 @@ final class NodeChannel {
         self.state = .opening
         self.loop.connect(port: self.pool.port) { result in
             switch (result, self.state) {
-            case (.success(let tcp), .opening) where self.tcp == nil: self.shakeHands(on: tcp)
+            case (.success(let tcp), .opening) where self.tcp == nil: self.startHandshake(on: tcp)
             case (.success(let tcp), _): tcp.abort()
-            case (.failure, .opening) where self.tcp == nil: self.closed()
+            case (.failure, .opening) where self.tcp == nil: self.handleClose()
             case (.failure, _): break
             }
         }
     }
 
-    private func shakeHands(on tcp: TCPConnection) {
+    private func startHandshake(on tcp: TCPConnection) {
         self.tcp = tcp
         tcp.retainedBytesMax = TCPConnection.busyRetainedBytes
-        tcp.onClose = { _ in self.closed() }
+        tcp.onClose = { _ in self.handleClose() }
         tcp.readResponses { response in
             guard response.status == 200 else { return tcp.abort() }
             self.state = .open
             tcp.onRead = { bytes in
-                if !self.reader.read(bytes, self.received) { tcp.abort() }
+                if !self.reader.read(bytes, self.handleFrame) { tcp.abort() }
             }
         }
         tcp.write(HTTPRequestBuilder.control("GET", ChannelFrame.path, host: "127.0.0.1").bytes())
     }
 
-    /// Returns false for a response that has no request.
-    private func received(_ frame: ChannelFrame) -> Bool {
+    /// Relays a response frame; returns false if it is malformed or matches no request.
+    private func handleFrame(_ frame: ChannelFrame) -> Bool {
         guard frame.slot < self.clients.count, let client = self.clients[frame.slot].take() else {
             return false
         }
         self.freeSlots.append(frame.slot)
         if !frame.prefix.isEmpty, let hint = LeaderHint(decoding: Array(frame.prefix)) {
-            self.pool.region.learn(hint)
+            self.pool.region.recordLeaderHint(hint)
         }
-        guard client.answer(frame) else {
-            self.pool.lost(client)
+        guard client.relayResponse(in: frame) else {
+            self.pool.failLostRequest(of: client)
             return false
         }
         return true
     }
 
-    private func closed() {
+    private func handleClose() {
         let wasOpen = if case .open = self.state { true } else { false }
         let lost = self.clients
         self.state = .closed(retryAt: wasOpen ? 0 : self.loop.now + Self.retryInterval)
         (self.tcp, self.reader, self.clients, self.freeSlots) = (nil, Self.makeReader(), [], [])
-        for case let client? in lost { self.pool.lost(client) }
+        for case let client? in lost { self.pool.failLostRequest(of: client) }
     }
 }

@@ -11,7 +11,7 @@ enum RegionName {
     /// Whether the name has the form of `eu-west-1` or `us-gov-east-1`.
     ///
     /// Matching the form instead of a list also covers regions that AWS opens later.
-    static func isOfAWS(_ name: String) -> Bool {
+    static func isAWSRegion(_ name: String) -> Bool {
         let parts = name.split(separator: "-")
         return (3...4).contains(parts.count) && self.areas.contains(parts[0])
             && self.directions.contains(parts[parts.count - 2])

@@ -1,21 +1,22 @@
 import Compression
 import HTTP
 
-/// A request of another service than DynamoDB, as the supervisor is told it.
+/// A request for a service other than DynamoDB, in the form that the supervisor receives.
 ///
-/// The door judges the same, so that nothing is allowed as one thing and done as another.
+/// The authenticator evaluates the same form, so a request cannot be authorized as one operation
+/// and executed as another.
 public struct RelayedCall {
     public let method: String
     public let path: String
     public let query: String
     public let target: String
-    /// Inflated.
+    /// The decompressed body.
     public let body: [UInt8]
 
-    /// Nil when the body cannot be inflated.
+    /// Returns nil if the body cannot be decompressed.
     init?(_ request: HTTPRequest, _ bytes: [UInt8]) {
         let (sent, coding) = (bytes[request.body], bytes[request.contentEncoding])
-        guard let body = coding.isEmpty ? Array(sent) : try? Inflater.request(sent, coding: coding)
+        guard let body = coding.isEmpty ? Array(sent) : try? Inflater.decodeRequestBody(sent, coding: coding)
         else { return nil }
         func text(_ bytes: ArraySlice<UInt8>) -> String { String(decoding: bytes, as: UTF8.self) }
         self.method = text(bytes[request.head].prefix { $0 != 0x20 })

@@ -1,6 +1,6 @@
-/// How much the requests of all clients take together.
+/// Counts the bytes that all clients' requests occupy.
 final class RequestBytes {
-    /// One client's part, which counts for as long as it lives.
+    /// One client's share of the total, which is released on deinitialization.
     struct Share: ~Copyable {
         private let all: RequestBytes
         var bytes = 0 {

@@ -100,9 +100,9 @@ final class RequestLog {
     func annotate(errorBody: ArraySlice<UInt8>, fault: FaultLabel?) {
         let position = Self.position(of: self.latest)
         // The type is the first member, as in {"__type":"NAMESPACE#NAME",…
-        let words = errorBody.prefix(160).split(separator: UInt8(ascii: "\""), maxSplits: 4)
-        let isError = words.count == 5 && words[1].elementsEqual("__type".utf8)
-        let name = isError ? words[3].split(separator: UInt8(ascii: "#")).last : nil
+        let parts = errorBody.prefix(160).split(separator: UInt8(ascii: "\""), maxSplits: 4)
+        let isError = parts.count == 5 && parts[1].elementsEqual("__type".utf8)
+        let name = isError ? parts[3].split(separator: UInt8(ascii: "#")).last : nil
         self.notes[position] = (name.map { String(decoding: $0, as: UTF8.self) }, fault)
         self.entries[position].hasNote = true
     }
@@ -185,10 +185,10 @@ final class RequestLog {
     private func rawBody(_ number: UInt64) -> GatewayAPI.RawBody {
         let position = Self.position(of: number)
         let body = self.body(at: position)
-        let isWhole = self.entries[position].bodyCount == body.count
+        let isComplete = self.entries[position].bodyCount == body.count
         return .init {
-            $0.head = String(decoding: body.prefix(isWhole ? .max : Self.headBytes), as: UTF8.self)
-            $0.tail = isWhole ? nil : String(decoding: body.suffix(Self.tailBytes), as: UTF8.self)
+            $0.head = String(decoding: body.prefix(isComplete ? .max : Self.headBytes), as: UTF8.self)
+            $0.tail = isComplete ? nil : String(decoding: body.suffix(Self.tailBytes), as: UTF8.self)
         }
     }
 }

@@ -1,9 +1,10 @@
 import JSON
 import RequestFaults
 
-/// What a request of DynamoDB names, for errors that the gateway answers with by itself.
+/// Extracts operation and table names from a DynamoDB request, for errors that the gateway returns
+/// itself.
 enum RequestNames {
-    /// What stands behind the last dot of `X-Amz-Target`.
+    /// Returns the part of `X-Amz-Target` after the last dot.
     static func operation(of target: ArraySlice<UInt8>) -> String {
         String(decoding: target.split(separator: UInt8(ascii: ".")).last ?? [], as: UTF8.self)
     }

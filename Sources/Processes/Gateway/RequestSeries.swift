@@ -4,7 +4,7 @@ import GlobalReplication
 /// One region's request counts and latency percentiles for each of the latest seconds.
 struct RequestSeries {
     private struct Second {
-        /// On the monotonic clock.
+        /// The second on the monotonic clock.
         var number: UInt64 = 0
         var requests: UInt64 = 0
         var errors: UInt64 = 0

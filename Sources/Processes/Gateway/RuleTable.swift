@@ -9,7 +9,7 @@ final class RuleTable {
     /// Whether any request can be affected; the only member that other requests read.
     @exclusivity(unchecked) private(set) var isActive = false
     /// In the order of their precedence.
-    private(set) var rules: [ActiveRule] = []
+    private(set) var rules: [ActiveFaultRule] = []
     /// Oldest first; a write stays until it has executed.
     private(set) var lateWrites: [LateWrite] = []
     private var lateBytes = 0
@@ -26,7 +26,7 @@ final class RuleTable {
 
     var statuses: [RuleStatus] { self.rules.map(\.status) }
 
-    static func validated(_ definitions: [RequestRule]) throws(GatewayError) -> [ActiveRule] {
+    static func validated(_ definitions: [RequestRule]) throws(GatewayError) -> [ActiveFaultRule] {
         guard definitions.count <= Self.rulesMax else {
             throw .malformed("at most \(Self.rulesMax) request faults can be active; heal some")
         }
@@ -36,11 +36,11 @@ final class RuleTable {
         guard
             !definitions.contains(where: { $0.effect == RequestEffect.duplicateDelivery.rawValue })
         else { throw .malformed("duplicate-delivery applies to triggers; send it to the nodes") }
-        return try definitions.map(ActiveRule.init)
+        return try definitions.map(ActiveFaultRule.init)
     }
 
     /// Replaces all rules or none, and returns the removed ones; an unchanged rule keeps its state.
-    func replace(with definitions: [RequestRule]) throws(GatewayError) -> [ActiveRule] {
+    func replace(with definitions: [RequestRule]) throws(GatewayError) -> [ActiveFaultRule] {
         let former = self.rules
         self.rules = try Self.validated(definitions).map { rule in
             former.first { $0.definition == rule.definition } ?? rule

@@ -1,12 +1,12 @@
 import HTTP
 import Tracing
 
-/// The span of a request at the gateway, which decides whether it is traced at all.
+/// A request's trace span at the gateway, which makes the sampling decision.
 final class TracedRequest {
     private let tracer: Tracer
     private var span: Span
 
-    /// Nil for what is not sampled, or no operation of DynamoDB.
+    /// Returns nil if the request is not sampled or is not a DynamoDB operation.
     init?(_ request: HTTPRequest, _ bytes: [UInt8], region: String, _ tracer: Tracer, at: UInt64) {
         guard let parent = tracer.parent(by: TraceHeader(among: bytes[request.headers])),
             let operation = Span.operation(target: bytes[request.operation])
@@ -18,20 +18,21 @@ final class TracedRequest {
         self.span.set("cloud.region", region)
     }
 
-    /// The request goes to a node; gives the header line by which that goes on with the trace.
-    func sent(at now: UInt64) -> [UInt8] {
-        self.span.note("sent to a node", at: now)
+    /// Records that the request goes to a node, and returns the header line that propagates the
+    /// trace.
+    func recordSend(at now: UInt64) -> [UInt8] {
+        self.span.addEvent("sent to a node", at: now)
         return Array("traceparent: \(self.span.context.traceparent)\r\n".utf8)
     }
 
-    func swallowed(at now: UInt64) { self.span.note("dropped by a fault", at: now) }
+    func recordDrop(at now: UInt64) { self.span.addEvent("dropped by a fault", at: now) }
 
-    func answered(status: Int, body: ArraySlice<UInt8>, at now: UInt64) {
-        self.span.answered(status: status, body: body)
+    func end(status: Int, body: ArraySlice<UInt8>, at now: UInt64) {
+        self.span.recordResponse(status: status, body: body)
         self.tracer.end(self.span, at: now)
     }
 
-    func closed(at now: UInt64) {
+    func endWithoutResponse(at now: UInt64) {
         self.span.failure = "the connection closed before a response"
         self.tracer.end(self.span, at: now)
     }

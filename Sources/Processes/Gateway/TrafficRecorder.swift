@@ -2,76 +2,76 @@ public import ControlAPI
 public import HTTP
 import RequestFaults
 
-/// Keeps a history of what clients ask and are told; it sees every request before a node does.
+/// Records the history of client requests and responses; it sees every request before a node does.
 public protocol TrafficRecorder: AnyObject {
-    /// Has the request go on, at once or later, or refuses it.
-    func admit(_ request: ArrivedRequest)
+    /// Records the request and then forwards or rejects it, at once or later.
+    func recordRequest(_ request: RecordableRequest)
 
-    /// A line for people: a fault, its healing, anything.
+    /// Adds a human-readable line, such as a fault or a heal, to the history.
     ///
-    /// - Returns: false for a kind that there is not.
-    func remark(_ kind: String, _ text: String, at time: UInt64?) -> Bool
+    /// Returns false for an unknown kind.
+    func annotate(kind: String, text: String, at time: UInt64?) -> Bool
 
     var status: GatewayAPI.History { get }
 
-    /// Called at the end of each turn, before anything of it leaves.
+    /// Flushes buffered lines at the end of each loop turn, before the turn's output is sent.
     func flush()
 
     func close()
 }
 
-/// One request in a history: the gateway tells it what becomes of it.
+/// One request in a history, to which the gateway reports the outcome.
 public protocol RequestRecord: AnyObject {
-    /// A node has answered.
-    func answered(_ response: HTTPResponse, _ bytes: [UInt8])
+    /// Records a node's response.
+    func recordResponse(_ response: HTTPResponse, bytes: [UInt8])
 
-    /// No node was asked.
-    func refused(_ reason: String)
+    /// Records that no node received the request.
+    func recordRejection(_ reason: String)
 
-    /// A node was asked, and its answer is lost.
-    func lost(_ reason: String)
+    /// Records that the request was sent to a node, but the response was lost.
+    func recordLostResponse(_ reason: String)
 
     /// The request may execute, but the client gets no response.
-    func silenced()
+    func recordWithheldResponse()
 
     /// The client has disconnected, but the request may execute; its outcome may follow.
-    func left()
+    func recordDisconnect()
 }
 
-/// A client's request that no node has yet.
-public struct ArrivedRequest {
+/// A client's request that waits for the recorder, before any node has received it.
+public struct RecordableRequest {
     let client: ClientConnection
     let region: Region
 
     public var regionName: String { self.region.name }
 
-    /// The region's nodes, those that answer best first.
+    /// The ports of the region's nodes, healthiest first.
     public var nodePorts: [UInt16] {
-        [NodePool.Health.healthy, .partial, .unknown, .suspect].flatMap { health in
+        [NodeConnectionPool.Health.healthy, .partial, .unknown, .suspect].flatMap { health in
             self.region.nodes.filter { $0.health == health }.map(\.port)
         }
     }
 
-    /// Whether anybody waits for an answer.
+    /// Whether the client is still connected.
     public var isOpen: Bool { !self.client.isClosed }
 
-    /// What is asked: the target and the body, behind each other; nil for what is no operation.
+    /// The request's target and decompressed body, or nil if it is not an operation.
     public var operation: (bytes: [UInt8], target: Range<Int>, body: Range<Int>)? {
         self.client.operation
     }
 
     /// The connection's number in the history; nil until it is given one.
     public var connection: UInt32? {
-        get { self.client.number }
-        nonmutating set { self.client.number = newValue }
+        get { self.client.historyClientID }
+        nonmutating set { self.client.historyClientID = newValue }
     }
 
-    /// Sends it on its way.
-    public func proceed(as record: (any RequestRecord)? = nil) {
+    /// Attaches the history record and passes the request to the region's endpoint.
+    public func forward(recordedAs record: (any RequestRecord)? = nil) {
         self.client.record = record
-        self.client.proceed(for: self.region)
+        self.client.enterEndpoint(of: self.region)
     }
 
-    /// Answers that the region is not available.
-    public func refuse(_ text: String) { self.client.answer(.unavailable(text)) }
+    /// Responds that the region is unavailable.
+    public func rejectAsUnavailable(_ text: String) { self.client.fail(with: .unavailable(text)) }
 }

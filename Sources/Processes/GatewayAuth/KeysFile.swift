@@ -5,30 +5,30 @@ import JSON
 import SigV4
 import UserText
 
-/// Whoever has one access key.
+/// One access key's secret and the identity that owns it.
 final class KeyHolder {
     let keyID: String
-    let secret: Secret
+    let secret: SigningSecret
     let identity: Identity
 
     init(_ key: AccessKey) {
         self.keyID = key.id
-        self.secret = Secret(key.secret, token: key.token, expiresAt: key.expiresAt)
+        self.secret = SigningSecret(key.secret, token: key.token, expiresAt: key.expiresAt)
         self.identity = key.identity
     }
 }
 
-/// The cluster's file of keys, read again whenever it has changed.
+/// The cluster's access key file, which is reloaded whenever it changes.
 ///
-/// Without the file nobody has a key. One that cannot be read changes nothing: an editor may be in
-/// the middle of writing it.
+/// Without the file there are no keys. An unreadable file changes nothing, because an editor may be
+/// in the middle of writing it.
 final class KeysFile {
     private let path: String
     private(set) var keyring = Keyring()
-    /// Why what is in force is not what the file says.
-    private(set) var fault: String?
+    /// Why the file's current contents were not loaded.
+    private(set) var loadError: String?
     @exclusivity(unchecked) private var holders: [String: KeyHolder] = [:]
-    /// Tells the file that was read last from any other; empty for none.
+    /// The inode, size and change time of the file last read; empty if there is no file.
     private var version: [Int] = []
     private var timer: LoopTimer?
 
@@ -46,25 +46,25 @@ final class KeysFile {
 
     func refresh() {
         var status = stat()
-        let isThere = stat(self.path, &status) == 0
+        let exists = stat(self.path, &status) == 0
         let changed = status.st_ctim
         let version =
-            isThere
+            exists
             ? [
                 Int(truncatingIfNeeded: status.st_ino), status.st_size, changed.tv_sec,
                 changed.tv_nsec,
             ] : []
         guard version != self.version else { return }
         self.version = version
-        self.fault = isThere ? self.read(status) : nil
-        if !isThere { self.take(Keyring()) }
-        if let fault = self.fault { log("\(self.path) was not loaded: \(fault)") }
+        self.loadError = exists ? self.load(status) : nil
+        if !exists { self.install(Keyring()) }
+        if let error = self.loadError { log("\(self.path) was not loaded: \(error)") }
     }
 
     func close() { self.timer?.cancel() }
 
-    /// - Returns: what is wrong with the file.
-    private func read(_ status: stat) -> String? {
+    /// Loads the file, and returns an error message if it is invalid.
+    private func load(_ status: stat) -> String? {
         guard status.st_mode & S_IFMT == S_IFREG, status.st_size <= Keyring.bytesMax else {
             return "it must be a file of \(Keyring.bytesMax >> 20) MB at most"
         }
@@ -72,20 +72,20 @@ final class KeysFile {
             return "other users of this machine can write it; chmod 600 \(Escape.shell(self.path))"
         }
         guard let bytes = fileBytes(self.path) else {
-            // It may only be for want of a descriptor.
+            // Retry next time: the process may only be out of descriptors.
             self.version = [0]
             return "it cannot be read"
         }
         guard let json = try? JSONValue(parsing: bytes) else { return "it is not JSON" }
-        do throws(KeyringFault) {
-            self.take(try Keyring(json))
+        do throws(KeyringError) {
+            self.install(try Keyring(json))
             return nil
         } catch {
             return error.message
         }
     }
 
-    private func take(_ keyring: Keyring) {
+    private func install(_ keyring: Keyring) {
         self.keyring = keyring
         self.holders = Dictionary(uniqueKeysWithValues: keyring.keys.map { ($0.id, KeyHolder($0)) })
     }

@@ -8,34 +8,32 @@ import Primitives
 import RaftGroups
 import Topology
 
-/// The lines in which a node tells of every version that its replicas applied or refused, and of
-/// every change that functions took, for the checkers of histories.
+/// Logs every version that a node's replicas applied or rejected, and every trigger delivery, for
+/// the history checkers.
 ///
-/// What a turn applied is handed to the kernel after its commit and before anything of it leaves. A
-/// node that is killed in between applies the entries again from its journal, and none is missing.
-/// Before the commit would be too early: a partition's only replica applies an entry in the turn
-/// that makes it, and may still lose it. The file grows over restarts, behind one header.
+/// A turn's lines reach the kernel after its commit and before its output is sent. A node that is
+/// killed in between reapplies the entries from its journal, so none is missing. Logging before the
+/// commit would be too early: a partition's only replica applies an entry in the turn that creates
+/// it, and may still lose it. The file continues across restarts under one header.
 final class ApplyLog {
     private let file: AppendFile
     private let header: HistoryHeader
     private var writer: HistoryWriter
     private let node: String
     private let region: RegionRank
-    /// Deletions by time to live that are proposed and not applied, by their versions.
-    private var sweeps: [Sweep: UInt64] = [:]
-    private static let sweepsMax = 65_536
+    /// The operation numbers of TTL deletions that are proposed but not yet applied.
+    private var pendingDeletions: [TTLDeletion: UInt64] = [:]
+    private static let pendingDeletionsMax = 65_536
 
-    private struct Sweep: Hashable {
+    private struct TTLDeletion: Hashable {
         var key: [UInt8]
-        var stamp: Stamp
+        var timestamp: HybridTimestamp
     }
 
-    /// - Parameters:
-    ///   - path: of the file, which goes on if it is there.
-    ///   - recording: what all parts of the recording say.
-    ///   - topology: the cluster's.
-    ///   - member: the node whose log it is.
-    /// - Throws: when the file cannot be written.
+    /// Opens the log of `member`, and appends to the file if it exists.
+    ///
+    /// `recording` is the ID that all files of one recording share. Throws if the file cannot be
+    /// written.
     init(
         _ path: String,
         recording: String?,
@@ -52,12 +50,12 @@ final class ApplyLog {
         self.writer = HistoryWriter(header: self.header)
         self.node = member.name
         self.region = member.region.rank
-        if !self.file.isEmpty { _ = self.writer.take() }
+        if !self.file.isEmpty { _ = self.writer.takeBytes() }
         self.file.onFailure = { log("the apply log ends here: \($0.description)") }
         self.flush()
     }
 
-    /// Why no more lines are added.
+    /// The write error that ended the log, if any.
     var failure: String? { self.file.failure?.description }
 
     /// Adds the lines of one turn.
@@ -67,11 +65,11 @@ final class ApplyLog {
         var names = HistoryNames(regions: self.header.regions)
         let nodeName = names.node(self.node)
         for record in records {
-            self.end(Sweep(key: record.key, stamp: record.stamp), now)
-            let application = Application(
+            self.completeDeletion(TTLDeletion(key: record.key, timestamp: record.timestamp), now: now)
+            let application = ApplyEvent(
                 node: nodeName,
                 region: self.region,
-                partition: record.founder.number,
+                partition: record.initialPartition.number,
                 sequence: record.index,
                 key: names.key(
                     Self.keyText(record.key, node.keySchema(of: record.partition)),
@@ -79,9 +77,9 @@ final class ApplyLog {
                 ),
                 write: record.write.map { .write(names.write($0)) } ?? .unknown,
                 isDelete: record.isDelete,
-                stamp: HistoryStamp(record.stamp),
+                timestamp: HistoryTimestamp(record.timestamp),
                 decision: ApplyDecision(record.decision),
-                against: record.against.map { HistoryStamp($0) },
+                against: record.previousTimestamp.map { HistoryTimestamp($0) },
                 time: now
             )
             self.writer.append(.apply(application), names)
@@ -89,15 +87,15 @@ final class ApplyLog {
         self.flush()
     }
 
-    /// Adds what functions of triggers took.
+    /// Adds the changes that trigger functions accepted.
     func append(_ records: [DeliveryRecord], now: UInt64, _ node: borrowing Node) {
         guard self.file.failure == nil else { return }
         var names = HistoryNames(regions: self.header.regions)
         let nodeName = names.node(self.node)
         for record in records {
             let key = Self.keyText(record.key, node.keySchema(of: record.partition))
-            let delivery = Delivery(
-                of: HistoryStamp(record.stamp),
+            let delivery = TriggerDeliveryEvent(
+                of: HistoryTimestamp(record.timestamp),
                 key: names.key(key, table: record.table),
                 node: nodeName,
                 region: self.region,
@@ -108,16 +106,17 @@ final class ApplyLog {
         self.flush()
     }
 
-    /// Adds what time to live deletes, as operations: nobody asked for it, and whoever finds an
-    /// item gone has to be told why.
+    /// Adds TTL deletions as operations.
+    ///
+    /// No client requested them, and the checker needs to know why an item is gone.
     func append(_ records: [SweepRecord], now: UInt64, _ node: borrowing Node) {
         guard self.file.failure == nil, !records.isEmpty else { return }
         for record in records {
             guard let table = node.tableName(of: record.partition) else { continue }
             var names = HistoryNames(regions: self.header.regions)
             // Other nodes and the gateway count their operations from 1.
-            let number = XXHash64.hash(record.key.bytes, seed: record.stamp.time) | 1 << 63
-            let write = "expired-\(record.stamp.time)-\(record.stamp.region.rank)"
+            let number = XXHash64.hash(record.key.bytes, seed: record.timestamp.time) | 1 << 63
+            let write = "expired-\(record.timestamp.time)-\(record.timestamp.region.rank)"
             let key = names.key(
                 Self.keyText(record.key.bytes, node.keySchema(of: record.partition)),
                 table: table
@@ -138,58 +137,57 @@ final class ApplyLog {
                 ),
                 names
             )
-            // Whoever does not hear that it is over takes it as unknown.
-            if self.sweeps.count >= Self.sweepsMax { self.sweeps = [:] }
-            self.sweeps[Sweep(key: record.key.bytes, stamp: record.stamp)] = number
+            // Dropping entries is safe: the checker treats an operation without a completion as
+            // unknown.
+            if self.pendingDeletions.count >= Self.pendingDeletionsMax { self.pendingDeletions = [:] }
+            self.pendingDeletions[TTLDeletion(key: record.key.bytes, timestamp: record.timestamp)] = number
         }
-        // Other nodes may apply it though this one dies with the turn.
+        // Other nodes may apply the deletion even if this node dies in this turn.
         self.flush()
     }
 
-    private func end(_ sweep: Sweep, _ now: UInt64) {
-        guard !self.sweeps.isEmpty, let number = self.sweeps.removeValue(forKey: sweep) else {
+    private func completeDeletion(_ deletion: TTLDeletion, now: UInt64) {
+        guard !self.pendingDeletions.isEmpty, let number = self.pendingDeletions.removeValue(forKey: deletion) else {
             return
         }
         var completion = Completion(id: number, time: now)
-        completion.stamp = HistoryStamp(sweep.stamp)
+        completion.timestamp = HistoryTimestamp(deletion.timestamp)
         self.writer.append(.ok(completion), HistoryNames(regions: self.header.regions))
     }
 
-    /// Adds what the node's replicas hold now, as their final states.
-    ///
-    /// - Throws: what the store answered.
-    func appendFinals(_ node: borrowing Node, _ store: any Store) throws(StoreError) {
-        for place in node.partitionPlaces {
+    /// Adds the current items of the node's replicas as their final states.
+    func appendFinalStates(of node: borrowing Node, from store: any Store) throws(StoreError) {
+        for location in node.hostedPartitions {
             try store.scan(
                 .item,
-                from: PartitionKeys.prefix(place.partition),
-                to: PartitionKeys.end(place.partition),
+                from: PartitionKeys.prefix(location.partition),
+                to: PartitionKeys.end(location.partition),
                 reverse: false
             ) { key, value in
                 guard let record = try? ItemRecord(value) else { return true }
                 let bytes = Array(UnsafeRawBufferPointer(rebasing: key[8...]))
-                self.append(record, key: bytes, place)
+                self.append(record, key: bytes, location)
                 return self.file.failure == nil
             }
         }
         self.flush()
     }
 
-    private func append(_ record: ItemRecord, key: [UInt8], _ place: PartitionPlace) {
+    private func append(_ record: ItemRecord, key: [UInt8], _ location: HostedPartition) {
         var names = HistoryNames(regions: self.header.regions)
         let state = FinalState(
             node: names.node(self.node),
             region: self.region,
-            key: names.key(Self.keyText(key, place.schema), table: place.table),
+            key: names.key(Self.keyText(key, location.schema), table: location.table),
             write: record.item?.writeID.map { .write(names.write($0)) } ?? .unknown,
-            stamp: HistoryStamp(record.stamp),
+            timestamp: HistoryTimestamp(record.timestamp),
             isDelete: record.isTombstone
         )
         self.writer.append(.final(state), names)
         if self.writer.pendingBytes > AppendFile.bytesMax { self.flush() }
     }
 
-    /// As ``ItemKey/text(_:)``; of a table that is gone, the bytes.
+    /// Formats a key as ``ItemKey/text(_:)`` does, or as hex bytes if its table is gone.
     private static func keyText(_ key: [UInt8], _ schema: KeySchema?) -> String {
         let key = ItemKey(trusted: key)
         guard let schema else {
@@ -199,14 +197,14 @@ final class ApplyLog {
     }
 
     private func flush() {
-        let lines = self.writer.take()
+        let lines = self.writer.takeBytes()
         self.file.append { $0.append(contentsOf: lines) }
         self.file.flush()
     }
 }
 
-extension HistoryStamp {
-    fileprivate init(_ stamp: Stamp) { self.init(stamp.time, stamp.region.rank) }
+extension HistoryTimestamp {
+    fileprivate init(_ timestamp: HybridTimestamp) { self.init(timestamp.time, timestamp.region.rank) }
 }
 
 extension ApplyDecision {

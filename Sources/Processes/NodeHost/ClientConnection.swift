@@ -4,13 +4,13 @@ import HTTP
 import NodeCore
 import RequestFaults
 
-/// What the answer to a request goes by.
+/// The properties of a request that determine how its response is written.
 struct PendingRequest {
     var keepsAlive = true
     var isHead = false
-    /// How the answer may be compressed.
+    /// The compression that the client accepts for the response.
     var encoding: ContentEncoding?
-    /// When its last bytes were read.
+    /// When the request's last bytes were read.
     var arrivedAt: UInt64 = 0
     /// The effect that the response confirms in a header.
     var confirmed: RequestEffect?
@@ -21,26 +21,27 @@ struct PendingRequest {
 /// It has one request in flight at a time, so a read that was sent after a write sees that write.
 final class ClientConnection {
     let connection: TCPConnection
-    /// Holds the request under way, and what was sent ahead.
+    /// Buffers the request in flight and any pipelined requests.
     @exclusivity(unchecked) var parser = RequestParser()
-    @exclusivity(unchecked) var pace: ClientPace
-    /// A request waits for its answer.
+    @exclusivity(unchecked) var pace: ConnectionActivity
+    /// Whether a request is waiting for its response.
     @exclusivity(unchecked) var isBusy = false
-    /// That one, or the last that was answered.
+    /// The request in flight, or the last completed one.
     @exclusivity(unchecked) var request = PendingRequest()
-    /// Of what other nodes are given as it was sent; it holds on to the parser's bytes.
-    @exclusivity(unchecked) var asSent: HandedOver?
+    /// The original request, for forwarding to another node; it retains the parser's buffer.
+    @exclusivity(unchecked) var rawRequest: ForwardableRequest?
     /// The table ARNs of the last request that was decoded.
     @exclusivity(unchecked) var arns = TableARNs()
-    /// Once the request is read; nil for what is not DynamoDB's.
+    /// The key under which the decoded request is counted, or nil if it is not a DynamoDB request.
     @exclusivity(unchecked) var subject: RequestLedger.Subject?
-    /// Its requests are being taken, further up in the stack.
+    /// Whether a caller further up the stack is processing this connection's requests.
     @exclusivity(unchecked) var isAdvancing = false
-    /// What follows is not read any more: the last request, or what was none, ends the connection.
+    /// Whether the connection closes after the current request, which was its last or was
+    /// malformed.
     @exclusivity(unchecked) var isLast = false
     /// The connection carries frames, and no more HTTP requests.
     @exclusivity(unchecked) var isChannel = false
-    /// Nil for a connection.
+    /// The channel slot, or nil for an HTTP connection.
     let slot: Int?
     /// The target and body of a slot's request.
     @exclusivity(unchecked) var frame: [UInt8] = []
@@ -53,22 +54,22 @@ final class ClientConnection {
     init(_ connection: TCPConnection, slot: Int? = nil, now: UInt64) {
         self.connection = connection
         self.slot = slot
-        self.pace = ClientPace(now: now)
+        self.pace = ConnectionActivity(now: now)
     }
 
-    /// Whether another request may be taken before more of the answers has left.
-    func takesMore(_ limits: FrontLimits) -> Bool {
+    /// Whether the connection is idle and its unsent responses leave room for another request.
+    func canStartRequest(_ limits: NodeServerLimits) -> Bool {
         guard !self.isBusy, !self.isLast, !self.isChannel, self.connection.isOpen else {
             return false
         }
         guard self.connection.pendingBytes > limits.backlogBytesMax else { return true }
-        // What the kernel takes at once need not wait; of the rest `onDrain` will tell.
+        // Flush as much as the kernel accepts now; `onDrain` fires when the rest has been sent.
         self.connection.flush()
         return self.connection.pendingBytes <= limits.backlogBytesMax
     }
 
-    /// `write` appends the HTTP response to an outbound buffer.
-    func answer(status: Int, _ write: (inout [UInt8]) -> Void) {
+    /// Completes the request with the HTTP response that `write` appends to the outbound buffer.
+    func writeResponse(status: Int, _ write: (inout [UInt8]) -> Void) {
         self.isBusy = false
         if let slot = self.slot {
             self.hint.withUnsafeBytes { hint in
@@ -86,18 +87,18 @@ final class ClientConnection {
             return
         }
         self.connection.append(write)
-        // The client may still be sending, and shall see the answer all the same.
-        if self.isLast { self.connection.closeGently() }
+        // The client may still be sending, and must receive the response anyway.
+        if self.isLast { self.connection.closeGracefully() }
     }
 
-    // MARK: Patience
+    // MARK: Timeouts
 
-    func isOverdue(now: UInt64, _ patience: ClientPatience) -> Bool {
-        self.pace.isOverdue(self.parser.pendingBytes, now: now, patience)
+    func hasReadTimedOut(now: UInt64, _ timeout: HTTPClientTimeouts) -> Bool {
+        self.pace.isOverdue(self.parser.pendingBytes, now: now, timeout)
     }
 
-    /// Nobody waits for an answer here, and nothing was heard for a while.
-    func isSpare(now: UInt64, _ patience: ClientPatience) -> Bool {
-        !self.isBusy && !self.isChannel && self.pace.isQuiet(now: now, patience)
+    /// Whether the connection has no request in flight and has been idle long enough to evict.
+    func isEvictable(now: UInt64, _ timeout: HTTPClientTimeouts) -> Bool {
+        !self.isBusy && !self.isChannel && self.pace.isIdle(now: now, timeout)
     }
 }

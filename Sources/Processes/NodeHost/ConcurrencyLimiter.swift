@@ -44,7 +44,7 @@ public final class ConcurrencyLimiter {
     ) {
         self.queues[function, default: Queue()].waiters
             .append(Waiter(call: call, limit: limit, begin: begin))
-        self.advance()
+        self.startQueuedCalls()
     }
 
     func isRunning(_ call: UInt64) -> Bool { self.running[call] != nil }
@@ -58,58 +58,58 @@ public final class ConcurrencyLimiter {
             return
         }
         self.folder.remove(ticket)
-        self.advance()
+        self.startQueuedCalls()
     }
 
     /// Drops the queued calls and stops renewing slots, which expire while their functions finish.
     public func close() {
         for ticket in self.queues.values.compactMap(\.ticket) { self.folder.remove(ticket) }
         (self.queues, self.running) = ([:], [:])
-        self.schedule()
+        self.updateTimers()
     }
 
-    private func advance() {
+    private func startQueuedCalls() {
         guard !self.isAdvancing else { return }
         self.isAdvancing = true
         for function in Array(self.queues.keys) {
-            while let waiter = self.admit(function) { waiter.begin() }
+            while let waiter = self.dequeueIfSlotFree(function) { waiter.begin() }
         }
         self.isAdvancing = false
-        self.schedule()
+        self.updateTimers()
     }
 
     /// Takes the function's next call out of its queue, if it gets a slot.
-    private func admit(_ function: String) -> Waiter? {
+    private func dequeueIfSlotFree(_ function: String) -> Waiter? {
         guard var queue = self.queues.removeValue(forKey: function) else { return nil }
         defer { if !queue.waiters.isEmpty { self.queues[function] = queue } }
         // This node's own count also holds where the folder cannot be written.
         let own = self.running.values.count { $0.function == function }
-        guard let place = queue.waiters.firstIndex(where: { self.mayBegin($0.call) }),
-            own < queue.waiters[place].limit
+        guard let index = queue.waiters.firstIndex(where: { self.mayBegin($0.call) }),
+            own < queue.waiters[index].limit
         else {
             // A node that cannot invoke must not hold up the nodes behind it.
             if let ticket = queue.ticket.take() { self.folder.remove(ticket) }
             return nil
         }
         var ticket = queue.ticket ?? self.folder.ticket(for: function)
-        guard self.folder.claim(&ticket, limit: queue.waiters[place].limit) else {
+        guard self.folder.claim(&ticket, limit: queue.waiters[index].limit) else {
             queue.ticket = ticket
             return nil
         }
         queue.ticket = nil
-        self.running[queue.waiters[place].call] = (function, ticket)
-        return queue.waiters.remove(at: place)
+        self.running[queue.waiters[index].call] = (function, ticket)
+        return queue.waiters.remove(at: index)
     }
 
     /// Runs each timer only while it has work.
-    private func schedule() {
-        self.keep(&self.poll, every: Self.pollInterval, if: !self.queues.isEmpty) { $0.advance() }
-        self.keep(&self.renewal, every: Self.renewalInterval, if: !self.running.isEmpty) {
+    private func updateTimers() {
+        self.updateTimer(&self.poll, every: Self.pollInterval, if: !self.queues.isEmpty) { $0.startQueuedCalls() }
+        self.updateTimer(&self.renewal, every: Self.renewalInterval, if: !self.running.isEmpty) {
             for (_, ticket) in $0.running.values { $0.folder.renew(ticket) }
         }
     }
 
-    private func keep(
+    private func updateTimer(
         _ timer: inout LoopTimer?,
         every interval: UInt64,
         if isNeeded: Bool,

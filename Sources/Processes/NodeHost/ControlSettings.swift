@@ -2,18 +2,20 @@ public import ControlAPI
 public import Primitives
 public import Topology
 
-/// What a control request may ask of a node: more than a topology or one fault may, because several
-/// faults add up, and less than what arithmetic could not bear.
+/// Limits on the settings in a node's control requests.
+///
+/// They exceed the limits of a topology or a single fault, because faults add up, but stay low
+/// enough to prevent arithmetic overflow.
 public enum ControlLimits {
     public static let delayMax: Nanoseconds = .seconds(600)
-    /// Of a million frames; were all lost, none would ever arrive.
+    /// The highest loss rate; at a full million, no frame would ever arrive.
     public static let lossPerMillionMax: Int64 = 999_999
     public static let clockOffsetMax: Nanoseconds = .seconds(366 * 86_400)
-    /// A clock that stands still, or goes twice as fast.
+    /// The drift at which a clock stands still or runs twice as fast.
     public static let driftPPMMax: Int64 = 1_000_000
     /// The node serves no control request while it waits for its disk.
     static let diskLatencyMax: Nanoseconds = .seconds(60)
-    /// Pauses or rules of one kind, and the changes in a list or a delivery by ID.
+    /// The most pauses or rules of one kind, and the most changes in a list or a delivery by ID.
     static let listMax = 1_000
 }
 

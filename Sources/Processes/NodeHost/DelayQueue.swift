@@ -7,12 +7,12 @@ struct DelayQueue {
         let sentAt: Instant
         let stream: InboundStream
         let bytes: [UInt8]
-        /// Given by the queue.
+        /// The arrival number, which the queue assigns.
         fileprivate(set) var sequence: UInt64 = 0
 
         static func == (lhs: Self, rhs: Self) -> Bool { lhs.sequence == rhs.sequence }
 
-        static func < (lhs: Self, rhs: Self) -> Bool {
+        static func < (_ lhs: Self, _ rhs: Self) -> Bool {
             lhs.at != rhs.at ? lhs.at < rhs.at : lhs.sequence < rhs.sequence
         }
     }
@@ -32,8 +32,8 @@ struct DelayQueue {
         self.heap.insert(frame)
     }
 
-    /// Gives the frames of one sender other times; asks for them in the order of their arrival.
-    mutating func retime(from sender: NodeID, _ time: (Frame) -> Instant?) {
+    /// Recomputes the delivery times of one sender's frames, calling `time` in arrival order.
+    mutating func reschedule(from sender: NodeID, _ time: (Frame) -> Instant?) {
         let frames = self.heap.removeAll().sorted { $0.sequence < $1.sequence }
         self.bytes = 0
         for var frame in frames {

@@ -19,7 +19,7 @@ public struct FunctionFiles {
         return json.flatMap { FunctionDefinition($0) }
     }
 
-    /// Keeps what a command printed, beside its definition.
+    /// Appends a command's output to the log beside its definition.
     @discardableResult
     func log(_ text: [UInt8], of function: String) -> Bool {
         guard !text.isEmpty else { return true }
@@ -32,14 +32,14 @@ public struct FunctionFiles {
     }
 
     /// Keeps a record that its failure destination did not receive, and returns the file's path.
-    func keep(undelivered record: [UInt8]) -> String? {
+    func save(undelivered record: [UInt8]) -> String? {
         // No function's name contains a dot.
         let name = "on-failure.undelivered"
         mkdir(self.directory, 0o755)
         return self.log(record + [0x0A], of: name) ? "\(self.directory)/\(name).log" : nil
     }
 
-    /// In one piece, as far as the disk allows: other nodes may write to the same file.
+    /// Appends with a single write, because other nodes may write to the same file.
     static func append(_ bytes: [UInt8], to path: String) -> Bool {
         let file = open(path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0o644)
         guard file >= 0 else { return false }
@@ -48,8 +48,8 @@ public struct FunctionFiles {
     }
 }
 
-/// A file that no folder names, for what a command reads and prints.
-final class MemoryFile {
+/// An unlinked temporary file for a command's input or output.
+final class UnlinkedTempFile {
     private static let bytesMax = 8 << 20
 
     let descriptor: Int32
@@ -68,8 +68,8 @@ final class MemoryFile {
 
     var size: Int { Int(lseek(self.descriptor, 0, SEEK_END)) }
 
-    /// What is in it; the end alone, if that is long.
-    var end: [UInt8] {
+    /// The file's contents, or their last ``bytesMax`` bytes.
+    var tail: [UInt8] {
         contents(of: self.descriptor, from: max(0, self.size - Self.bytesMax), max: Self.bytesMax)
     }
 }

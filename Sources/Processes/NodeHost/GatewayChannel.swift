@@ -3,7 +3,8 @@ import HTTP
 
 /// The node's end of a channel, which turns each frame into the request of a slot.
 final class GatewayChannel {
-    /// Responses to all slots can wait here; `FrontLimits.unreadBytesMax` limits for how long.
+    /// The buffer limit for all slots' responses; `NodeServerLimits.unreadBytesMax` limits how long
+    /// they wait.
     private static let outboundBytesMax = 1 << 30
 
     private let connection: TCPConnection
@@ -19,7 +20,7 @@ final class GatewayChannel {
     }
 
     /// Passes on each complete request; returns false for a malformed frame or a busy slot.
-    func read(_ bytes: UnsafeRawBufferPointer, _ take: (HTTPRequest, ClientConnection) -> Void)
+    func read(_ bytes: UnsafeRawBufferPointer, _ onRequest: (HTTPRequest, ClientConnection) -> Void)
         -> Bool
     {
         self.reader.read(bytes) { frame in
@@ -35,8 +36,8 @@ final class GatewayChannel {
             var request = HTTPRequest()
             request.operation = 0..<frame.prefix.count
             request.body = frame.prefix.count..<client.frame.count
-            request.tellsVersions = frame.code & ChannelFrame.wantsVersions != 0
-            take(request, client)
+            request.requestsVersions = frame.code & ChannelFrame.wantsVersions != 0
+            onRequest(request, client)
             return true
         }
     }

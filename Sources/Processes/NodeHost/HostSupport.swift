@@ -12,14 +12,14 @@ func log(_ text: String) {
     _ = line.withUnsafeBytes { write(2, $0.baseAddress, $0.count) }
 }
 
-/// Differs between processes, so that nodes started together do not draw alike.
+/// Returns a seed that differs between processes, even if they start together.
 func processSeed() -> UInt64 {
     (readClock(CLOCK_REALTIME) % 1_000_000_000) << 20 ^ UInt64(getpid())
 }
 
 extension DynamoAPI.Operation {
     /// Decodes an operation that another node has forwarded.
-    init(handedOver bytes: [UInt8]) throws(ServiceError) {
+    init(forwarded bytes: [UInt8]) throws(ServiceError) {
         do throws(DecodingError) {
             if let operation = try Self(decoding: bytes) {
                 self = operation
@@ -28,6 +28,6 @@ extension DynamoAPI.Operation {
         } catch {
             throw .internalServer
         }
-        self = try HandedOver.decode(bytes)
+        self = try ForwardableRequest.decode(bytes)
     }
 }

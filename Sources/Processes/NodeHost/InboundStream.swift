@@ -3,14 +3,14 @@ import NodeCore
 import Primitives
 import TLS
 
-/// One stream that another node dialled, cut into frames.
+/// A stream that another node dialled, split into frames.
 final class InboundStream {
     @exclusivity(unchecked) private var stream: SecureStream
     @exclusivity(unchecked) private var reader: FrameReader
-    @exclusivity(unchecked) private var isAnnounced = false
-    /// A frame was dropped, so the stream may not go on once the link is whole again.
+    @exclusivity(unchecked) private var isIdentified = false
+    /// Whether a frame was dropped, so that the stream must be closed when the link heals.
     var hasDropped = false
-    /// Nothing of this stream is delivered any more.
+    /// Whether delivery from this stream has stopped.
     @exclusivity(unchecked) var isClosed = false
 
     init(connection: TCPConnection, hello: [UInt8], tls: TLSContext?) {
@@ -23,23 +23,23 @@ final class InboundStream {
     var sender: NodeID? { self.reader.sender }
     var formats: Formats? { self.reader.formats }
 
-    /// False when they are not of somebody who has the cluster's key.
+    /// Adds received bytes; returns false if they are not encrypted with the cluster's key.
     func append(_ bytes: UnsafeRawBufferPointer) -> Bool {
         self.stream.read(bytes) { self.reader.append($0) }
     }
 
     func write(_ bytes: [UInt8]) { self.stream.write { $0 += bytes } }
 
-    /// To be called now and then: gives back room that is not needed any more.
-    func rest() { self.reader.rest() }
+    /// Releases unused buffer capacity; call it periodically.
+    func shrinkBuffer() { self.reader.shrinkBuffer() }
 
-    /// True once, when the sender has become known.
-    func announce() -> Bool {
-        guard !self.isAnnounced, self.sender != nil else { return false }
-        self.isAnnounced = true
+    /// Returns true exactly once, after the handshake has identified the sender.
+    func markIdentifiedOnce() -> Bool {
+        guard !self.isIdentified, self.sender != nil else { return false }
+        self.isIdentified = true
         return true
     }
 
-    /// The next whole frame, or nil while more bytes are needed.
+    /// Returns the next complete frame, or nil while more bytes are needed.
     func next() throws(FrameError) -> ReceivedFrame? { try self.reader.next() }
 }

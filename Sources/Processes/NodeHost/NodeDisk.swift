@@ -7,17 +7,20 @@ import RocksStore
 /// A node's data directory: its journal in files, and its items in RocksDB.
 struct NodeDisk {
     let storage: NodeStorage
-    /// Nil of a node that has no incarnation, and so no disk.
+    /// The item store, or nil while the node has no incarnation and therefore no disk.
     let items: RocksStore?
     let files: JournalDirectory?
     private var path: String?
-    private var start: StartNumber?
-    /// The binary's, with the latest that the directory may hold as the written one.
+    private var start: StartCounter?
+    /// The binary's formats, where `written` is the newest that the directory may hold.
     private(set) var formats = Formats.own
-    /// The items on disk are of no turn yet, and so do not tell that there must be a journal.
+    /// Whether the item store has no flushed turn yet, and so does not prove that a journal must
+    /// exist.
     private var isBlank = false
 
-    /// Without `lastStart` somebody only looks into it, which is no start.
+    /// Opens a data directory.
+    ///
+    /// Without `lastStart` the caller only inspects it, which does not count as a start.
     init(
         _ path: String,
         _ identity: StoreIdentity,
@@ -40,8 +43,8 @@ struct NodeDisk {
         self.storage = try NodeStorage(segments, items, owner: identity.description)
         self.isBlank = try items.flushedTurn() == 0
         self.path = path
-        try self.raise(to: self.formats.written)
-        if let lastStart { self.start = try StartNumber(path, last: lastStart) }
+        try self.raiseFormat(to: self.formats.written)
+        if let lastStart { self.start = try StartCounter(path, last: lastStart) }
     }
 
     private init(storage: NodeStorage) {
@@ -50,27 +53,28 @@ struct NodeDisk {
         self.files = nil
     }
 
-    /// Of a node that waits to be let in: what it has goes with its process.
+    /// In-memory storage for a node that is waiting to be admitted to its region.
     static var none: NodeDisk {
         get throws(StoreError) { NodeDisk(storage: try .inMemory()) }
     }
 
-    /// Says that what is of a format may be here from now on.
-    mutating func raise(to format: UInt16) throws(StoreError) {
+    /// Records that the directory may now hold data of `format`.
+    mutating func raiseFormat(to format: UInt16) throws(StoreError) {
         guard let path = self.path else { return self.formats.written = format }
-        self.formats.written = try StoreIdentity.raise(path, to: format)
+        self.formats.written = try StoreIdentity.raiseFormat(of: path, to: format)
     }
 
     /// Makes the turn durable; see ``NodeStorage/commit(sync:)``.
     mutating func commit(sync: Bool) throws(StoreError) {
         try self.storage.commit(sync: sync)
         guard self.isBlank else { return }
-        // Else a node that loses its journal in a crash would begin again as if it were new.
+        // Without this flush, a node that loses its journal in a crash would restart as if it were
+        // new.
         try self.items?.flush(waits: true)
         self.isBlank = false
     }
 
-    /// Nil of a node without a disk.
+    /// The item store's memory use, or nil if the node has no disk.
     var memoryUsage: StoreMemory? { self.items?.memoryUsage }
 
     var bytesRead: UInt64 { self.items?.bytesRead ?? 0 }
@@ -86,12 +90,12 @@ struct NodeDisk {
     }
 
     /// Gives memory that was freed back to the system.
-    func trim() { self.items?.trimMemory() }
+    func trimMemory() { self.items?.trimMemory() }
 
     mutating func close() {
         self.items?.close()
         self.files?.close()
-        // Uncounted it is a stop like any crash.
-        try? self.start?.count()
+        // If counting fails, the stop merely looks like a crash.
+        try? self.start?.increment()
     }
 }

@@ -10,22 +10,22 @@ import Topology
 
 /// Serves the gateway's policy checks; this is not an operation, so it is not metered.
 extension NodeHost {
-    func access(_ request: NodeAPI.AccessRequest) -> NodeAPI.Access {
+    func accessReport(_ request: NodeAPI.AccessRequest) -> NodeAPI.Access {
         let named = request.table.flatMap { name in
-            request.stream.flatMap { self.turns.node.table(named: name, withStream: $0) }
-                ?? self.turns.node.table(named: name)
+            request.stream.flatMap { self.core.node.table(named: name, withStream: $0) }
+                ?? self.core.node.table(named: name)
         }
         let table =
             named
-            ?? request.partition.flatMap { self.turns.node.table(streamedBy: PartitionID($0)) }
+            ?? request.partition.flatMap { self.core.node.table(streamedBy: PartitionID($0)) }
         return .init {
-            $0.catalogVersion = self.turns.node.catalogVersion
-            $0.leads = self.turns.node.catalogLeader == self.member.id
-            $0.table = table.map { self.access(to: $0, stream: request.stream) }
+            $0.catalogVersion = self.core.node.catalogVersion
+            $0.leads = self.core.node.catalogLeader == self.member.id
+            $0.table = table.map { self.accessMetadata(of: $0, stream: request.stream) }
         }
     }
 
-    private func access(to table: TableRecord, stream label: String?) -> NodeAPI.Access.Table {
+    private func accessMetadata(of table: TableRecord, stream label: String?) -> NodeAPI.Access.Table {
         func pair(_ key: KeyAttribute) -> [JSONValue] {
             [.string(String(decoding: key.name, as: UTF8.self)), .integer(key.type.rawValue)]
         }
@@ -47,7 +47,7 @@ extension NodeHost {
             }
             for tag in table.options.tags { $0.tags[tag.key] = tag.value }
             for tag in table.options.streamTags { $0.streamTags[tag.key] = tag.value }
-            $0.stream = (stream ?? latest).map { Timestamp.label($0) }
+            $0.stream = (stream ?? latest).map { TimestampFormat.label($0) }
             $0.streamPolicy = stream.flatMap { table.options[policyOf: $0]?.text }
             $0.policy = table.options.policy?.text
         }

@@ -8,27 +8,27 @@ import RaftGroups
 import RocksStore
 import Topology
 
-/// The node's part in backups: blocks for the vault, copies of its store, and how far it is.
+/// Writes archive blocks and store copies for backups, and reports their progress.
 extension NodeHost {
     private static let copyPoll: Nanoseconds = .milliseconds(5)
 
-    private var vault: VaultWriter {
+    private var backupWriter: BackupStoreWriter {
         let region = self.region.name
-        return VaultWriter(
-            folder: self.options.vault.map { "\($0)/\(region)" },
+        return BackupStoreWriter(
+            folder: self.options.backupStore.map { "\($0)/\(region)" },
             isSynced: self.isSynced,
             keys: self.secrets.storage
         )
     }
 
-    func archive(_ block: ArchiveWrite) {
-        let failure = self.vault.append(block)
+    func writeArchiveBlock(_ block: ArchiveWrite) {
+        let failure = self.backupWriter.append(block)
         let partition = block.file.partition
         self.submit(.archive(.written(partition, sequence: block.sequence, failure: failure)))
     }
 
     func advanceArchive(_ request: NodeAPI.ArchiveRequest) throws(APIError) -> NodeAPI.Archive {
-        guard let report = self.turns.report(onArchive: request.archive) else {
+        guard let report = self.core.report(onArchive: request.archive) else {
             throw APIError(404, "no table here has that archive")
         }
         let time = WallTime(nanoseconds: request.moment)
@@ -36,7 +36,7 @@ extension NodeHost {
         let held = report.partitions.filter { report.held[$0]?.nanoseconds ?? 0 >= request.moment }
         return .init {
             $0.node = self.member.name
-            $0.version = self.turns.node.catalogVersion
+            $0.version = self.core.node.catalogVersion
             $0.partitions = report.partitions.map(\.number)
             $0.held = held.map(\.number)
             $0.failure = report.failure
@@ -44,18 +44,18 @@ extension NodeHost {
         }
     }
 
-    /// Copies the store into the vault, and replies once that is done.
+    /// Copies the item store into the backup store, and replies once that is done.
     func copyStore(_ request: NodeAPI.CopyRequest, _ reply: RouteReply<Acknowledgment>)
         throws(APIError)
     {
         let (copy, archive) = (request.copy, request.archive)
-        guard let path = self.vault.path(ofCopy: copy, of: archive, by: self.member.name) else {
-            throw APIError(500, VaultWriter.absent)
+        guard let path = self.backupWriter.path(ofCopy: copy, of: archive, by: self.member.name) else {
+            throw APIError(500, BackupStoreWriter.absent)
         }
         let busy = APIError(409, "the node has no store, or is copying it")
         guard !self.isCopying, let store = self.disk.items else { throw busy }
         do throws(StoreError) {
-            self.isCopying = try store.beginCopy(to: path)
+            self.isCopying = try store.beginCheckpoint(to: path)
         } catch {
             throw APIError(500, error.message)
         }
@@ -64,7 +64,7 @@ extension NodeHost {
     }
 
     private func awaitCopy(_ reply: RouteReply<Acknowledgment>, _ store: RocksStore) {
-        guard let outcome = store.copyOutcome else {
+        guard let outcome = store.checkpointOutcome else {
             self.loop.timer(afterNanoseconds: Self.copyPoll) { [unowned self] in
                 self.awaitCopy(reply, store)
             }
@@ -77,11 +77,12 @@ extension NodeHost {
         }
     }
 
-    /// Why a table cannot be archived, loaded or strong yet: a node could not read its log.
-    func refusal(of operation: DynamoAPI.Operation) -> ServiceError? {
-        if case .table(.update(let request)) = operation { return self.refusal(ofStrong: request) }
+    /// Returns an error if the operation needs a backup or MRSC log format that some node cannot
+    /// read.
+    func formatRejection(of operation: DynamoAPI.Operation) -> ServiceError? {
+        if case .table(.update(let request)) = operation { return self.formatRejection(ofMRSCUpdate: request) }
         guard case .table(.archive(let order)) = operation, order != .list else { return nil }
         let nodes = self.topology.presentNodes.filter { $0.region == self.member.region }
-        return self.refusal(below: Formats.backups, "has no backups", among: nodes)
+        return self.outdatedNodeError(below: Formats.backups, reason: "has no backups", among: nodes)
     }
 }

@@ -9,7 +9,7 @@ import Primitives
 
 /// A serialized `NodeAPI.Changes`, and the values from which it was built.
 struct SerializedChanges {
-    var report: ChangeReport
+    var report: ReplicationProgressReport
     var disk: String
     var body: [UInt8]
 }
@@ -17,9 +17,9 @@ struct SerializedChanges {
 /// Reports the counters from which the supervisor computes replication backlogs.
 extension NodeHost {
     /// Serializes the report only if it has changed, which on an idle node it has not.
-    func changes(_: NoParameters, _ reply: RouteReply<NodeAPI.Changes>) {
-        let (report, disk) = (self.turns.node.changeReport(now: self.now), self.diskWord)
-        guard self.turns.node.triggersKnown.isEmpty else {
+    func serveChanges(_: NoParameters, _ reply: RouteReply<NodeAPI.Changes>) {
+        let (report, disk) = (self.core.node.replicationProgress(now: self.now), self.diskStatus)
+        guard self.core.node.knownTriggers.isEmpty else {
             var message = self.message(report)
             message.triggers = self.triggerProgress
             return reply.send(message)
@@ -32,10 +32,10 @@ extension NodeHost {
         reply.send(encoded: body)
     }
 
-    private func message(_ report: ChangeReport) -> NodeAPI.Changes {
+    private func message(_ report: ReplicationProgressReport) -> NodeAPI.Changes {
         .init {
             $0.ready = report.isReady
-            $0.disk = self.diskWord
+            $0.disk = self.diskStatus
             $0.leading = report.leading
             $0.arrivals = report.arrivals.map { entry in
                 .init {
@@ -48,26 +48,26 @@ extension NodeHost {
             $0.tables = report.tables.map(self.message)
             $0.strongTables = report.strongTables.map(self.message)
             $0.replicas = report.replicas.map(self.message)
-            $0.successions = report.successions.map { ended in
-                var succession = Self.message(ended.succession, ended.notation)
-                (succession.table, succession.index) = (ended.table, .some(ended.index))
-                return succession
+            $0.successions = report.repartitions.map { ended in
+                var repartition = Self.message(ended.repartition, ended.notation)
+                (repartition.table, repartition.index) = (ended.table, .some(ended.index))
+                return repartition
             }
         }
     }
 
-    private func message(_ table: ChangeReport.Table) -> NodeAPI.Changes.Table {
+    private func message(_ table: ReplicationProgressReport.Table) -> NodeAPI.Changes.Table {
         let holders = table.replicas.filter {
             $0.status != .deleting && $0.region != table.strong?.witness
         }
         return .init {
             $0.name = table.name
             $0.partitions = table.partitions.map(\.id.number)
-            $0.cuts = table.partitions.dropFirst().map { Self.place($0.range.start) }
+            $0.cuts = table.partitions.dropFirst().map { Self.hexBoundary($0.range.start) }
             $0.retired = table.retired.map { retired in
                 .init {
-                    ($0.from, $0.to) = Self.span(retired.range)
-                    ($0.id, $0.owes) = (retired.id.number, retired.owesRegions)
+                    ($0.from, $0.to) = Self.hexBounds(of: retired.range)
+                    ($0.id, $0.owes) = (retired.id.number, retired.hasUnreplicatedChanges)
                 }
             }
             $0.regions = holders.map { replica in
@@ -81,7 +81,7 @@ extension NodeHost {
         }
     }
 
-    private func message(_ replica: ChangeReport.Replica) -> NodeAPI.Changes.Replica {
+    private func message(_ replica: ReplicationProgressReport.Replica) -> NodeAPI.Changes.Replica {
         .init {
             $0.partition = replica.partition.number
             ($0.changes, $0.closed) = (replica.changes, replica.isClosed)
@@ -92,20 +92,20 @@ extension NodeHost {
                     $0.partlyUpTo = max(entry.ordinal, entry.ahead.highest)
                 }
             }
-            $0.lead = replica.lead.map(self.message)
+            $0.lead = replica.leaderState.map(self.message)
         }
     }
 
-    private func message(_ lead: ChangeReport.Lead) -> NodeAPI.Changes.Lead {
+    private func message(_ lead: ReplicationProgressReport.LeaderState) -> NodeAPI.Changes.Lead {
         .init {
             $0.term = lead.term
-            $0.ways = lead.ways.map { way in
+            $0.ways = lead.links.map { link in
                 .init {
-                    $0.destination = self.name(ofRegion: way.destination)
-                    $0.acknowledged = way.acknowledged
-                    $0.early = way.early > 0 ? way.early : nil
-                    ($0.backlogChanges, $0.backlogBytes) = (way.backlogChanges, way.backlogBytes)
-                    $0.oldestNs = way.oldest?.nanoseconds
+                    $0.destination = self.name(ofRegion: link.destination)
+                    $0.acknowledged = link.acknowledged
+                    $0.early = link.early > 0 ? link.early : nil
+                    ($0.backlogChanges, $0.backlogBytes) = (link.backlogChanges, link.backlogBytes)
+                    $0.oldestNs = link.oldest?.nanoseconds
                 }
             }
             ($0.conflicts, $0.conflictsKept) = (lead.conflicts, lead.conflictsKept)

@@ -3,9 +3,9 @@ import NodeCore
 import Primitives
 import Topology
 
-/// Nodes of a region tell each other what their wall clocks show.
+/// Exchanges wall-clock readings with the other nodes of the region.
 extension NodeHost {
-    func tellClock() {
+    func sendClockReadingIfDue() {
         let now = self.now
         guard self.peerClocks.isDue(now: now) else { return }
         let reading = Message.clockReading(at: now, wall: self.wallClock.now(now.nanoseconds))
@@ -14,9 +14,9 @@ extension NodeHost {
         }
     }
 
-    func take(reading wall: WallTime, at: Instant, of node: NodeID) {
+    func recordClockReading(_ wall: WallTime, at: Instant, of node: NodeID) {
         let now = self.now
         let own = self.wallClock.now(now.nanoseconds)
-        self.peerClocks.take(wall, at: at, of: node, own: own, now: now)
+        self.peerClocks.record(wall, at: at, of: node, own: own, now: now)
     }
 }

@@ -9,9 +9,9 @@ import Primitives
 extension NodeHost {
     func conflicts(_ request: NodeAPI.ConflictsRequest) throws(APIError) -> NodeAPI.Conflicts {
         let partition = request.partition
-        let entries: [LedgerEntry]?
+        let entries: [ConflictLedgerEntry]?
         do throws(StoreError) {
-            entries = try self.turns.node.conflicts(
+            entries = try self.core.node.conflicts(
                 of: PartitionID(partition),
                 after: request.after ?? 0,
                 max: NodeLimits.conflictsMax
@@ -23,7 +23,7 @@ extension NodeHost {
         return .init { $0.conflicts = entries.map(self.message) }
     }
 
-    private func message(_ entry: LedgerEntry) -> NodeAPI.Conflict {
+    private func message(_ entry: ConflictLedgerEntry) -> NodeAPI.Conflict {
         let record = entry.record
         return .init {
             ($0.number, $0.table, $0.key) = (entry.number, record.table, Self.json(entry.key))
@@ -36,13 +36,13 @@ extension NodeHost {
     }
 
     private func message(
-        _ stamp: Stamp,
+        _ timestamp: HybridTimestamp,
         _ image: ConflictRecord.Image,
         _ transaction: TransactionTag?
     ) -> NodeAPI.Conflict.Write {
         .init {
-            $0.time = "\(stamp.time)"
-            ($0.region, $0.rank) = (self.name(ofRegion: stamp.region), stamp.region.rank)
+            $0.time = "\(timestamp.time)"
+            ($0.region, $0.rank) = (self.name(ofRegion: timestamp.region), timestamp.region.rank)
             switch image {
             case .item(let bytes): ($0.kind, $0.item) = ("put", Self.json(Item(trusted: bytes)))
             case .deletion: $0.kind = "delete"

@@ -12,18 +12,18 @@ import Topology
 
 /// Serves ``NodeAPI`` on the node's client port.
 extension NodeHost {
-    func control(_ request: ClientFront.ControlRequest) {
+    func serveControlRequest(_ request: NodeHTTPServer.ControlRequest) {
         var routes = RouteDispatcher(
             request.isPost ? .post : .get,
             request.path,
             query: ArraySlice(request.query.utf8),
             body: request.body
-        ) { [unowned self] in self.front.answer(request.id, status: $0, .json, $1) }
+        ) { [unowned self] in self.server.respond(to: request.id, status: $0, contentType: .json, body: $1) }
         guard request.hasControlHeader || !request.isPost else {
             return routes.reject(APIError(403, "a POST needs the header 'x-atoll-control: 1'"))
         }
         // The supervisor polls these two every second.
-        routes.serveLater(NodeAPI.changes, self.changes)
+        routes.serveLater(NodeAPI.changes, self.serveChanges)
         routes.serveLater(NodeAPI.usage, self.usage)
         guard !routes.hasMatched else { return }
         routes.serve(NodeAPI.status, self.status)
@@ -41,41 +41,41 @@ extension NodeHost {
         routes.serve(NodeAPI.peek, self.peek)
         routes.serve(NodeAPI.tables, self.tables(_:))
         routes.serve(NodeAPI.item, self.item(_:))
-        routes.serve(NodeAPI.access, self.access(_:))
-        routes.serve(NodeAPI.copies, self.copies)
-        routes.serve(NodeAPI.ring, self.ring)
-        routes.serve(NodeAPI.reload, self.reloaded)
-        routes.serve(NodeAPI.relief, self.relieve)
+        routes.serve(NodeAPI.access, self.accessReport(_:))
+        routes.serve(NodeAPI.copies, self.replicaReport)
+        routes.serve(NodeAPI.ring, self.ringReport)
+        routes.serve(NodeAPI.reload, self.serveReload)
+        routes.serve(NodeAPI.drain, self.drainLeadership)
         routes.serve(NodeAPI.partitions, self.partitions)
-        routes.serve(NodeAPI.survey, self.survey)
-        routes.serve(NodeAPI.reshape, self.reshape)
+        routes.serve(NodeAPI.findSplitPoint, self.findSplitPoint)
+        routes.serve(NodeAPI.repartition, self.splitOrMerge)
         routes.serve(NodeAPI.resources, self.resources)
         routes.serve(NodeAPI.archive, self.advanceArchive)
         routes.serveLater(NodeAPI.copy, self.copyStore)
         routes.serve(NodeAPI.reloadKeys, self.reloadKeys)
-        routes.serve(NodeAPI.finals, self.appendFinals)
+        routes.serve(NodeAPI.logFinalStates, self.logFinalStates)
         routes.serve(NodeAPI.setLinks, self.setLinks)
         routes.serve(NodeAPI.setClock, self.setClock(_:))
         routes.serve(NodeAPI.setReplication, self.setReplication)
-        routes.serve(NodeAPI.pending, self.pending)
+        routes.serve(NodeAPI.pending, self.listPendingChanges)
         routes.serveLater(NodeAPI.deliver, self.deliverPending)
         routes.serve(NodeAPI.setDeliveryRules, self.setDeliveryRules)
         routes.serve(NodeAPI.deliveryHits, self.deliveryHits)
         routes.serve(NodeAPI.setDisk, self.setDisk)
-        routes.serve(NodeAPI.heal, self.heal)
+        routes.serve(NodeAPI.heal, self.healAllFaults)
         routes.serveLater(NodeAPI.probe, self.probe)
-        routes.serveLater(NodeAPI.load, self.load)
+        routes.serveLater(NodeAPI.load, self.sendBurst)
         routes.serve(NodeAPI.arrivals, self.arrivals(of:))
         routes.finish()
     }
 
-    private func reloaded(_: NoParameters) throws(APIError) -> NodeAPI.Reloaded {
+    private func serveReload(_: NoParameters) throws(APIError) -> NodeAPI.Reloaded {
         do throws(NodeHostError) {
             try self.reload()
         } catch {
             throw APIError(409, error.description)
         }
-        return .init { $0.version = UInt64(self.charter.version) }
+        return .init { $0.version = UInt64(self.membership.version) }
     }
 
     private func reloadKeys(_: NoParameters) throws(APIError) -> Acknowledgment {
@@ -83,12 +83,12 @@ extension NodeHost {
         return Acknowledgment()
     }
 
-    private func appendFinals(_: NoParameters) throws(APIError) -> Acknowledgment {
+    private func logFinalStates(_: NoParameters) throws(APIError) -> Acknowledgment {
         guard let applyLog = self.applyLog, self.disk.memoryUsage != nil else {
             throw APIError(409, "this node keeps no apply log")
         }
         do throws(StoreError) {
-            try applyLog.appendFinals(self.turns.node, self.disk.storage.items)
+            try applyLog.appendFinalStates(of: self.core.node, from: self.disk.storage.items)
         } catch {
             throw APIError(500, error.message)
         }
@@ -145,15 +145,15 @@ extension NodeHost {
             case .named(let tables): .deny(.named(tables))
             }
         let feeds = Event.pauseFeeds(try self.feedPauses(request))
-        self.replicationOrders = [
+        self.replicationFaultEvents = [
             .pauseReplication(to: regions), .pauseTables(tables), denial, feeds,
         ]
-        for order in self.replicationOrders { self.submit(order) }
+        for event in self.replicationFaultEvents { self.submit(event) }
         return .init { $0.paused = names }
     }
 
     /// An agent calls this when it has lost its supervisor.
-    private func heal(_: NoParameters) throws(APIError) -> NodeAPI.Paused {
+    private func healAllFaults(_: NoParameters) throws(APIError) -> NodeAPI.Paused {
         for other in self.topology.nodes {
             let settings = self.topology.linkSettings(from: other.id, to: self.member.id)
             self.network.setLink(from: other.id, settings)

@@ -22,7 +22,7 @@ struct HostFaults {
 
 /// Serves the routes for pending changes, duplicate deliveries and disk faults.
 extension NodeHost {
-    private static func requireFew(_ count: Int?, _ name: String) throws(APIError) {
+    private static func checkListLength(_ count: Int?, name: String) throws(APIError) {
         guard count ?? 0 <= ControlLimits.listMax else {
             throw APIError(400, "'\(name)' can have at most \(ControlLimits.listMax) elements")
         }
@@ -31,9 +31,9 @@ extension NodeHost {
     // MARK: Pending changes
 
     func feedPauses(_ request: NodeAPI.ReplicationRequest) throws(APIError) -> FeedPauses {
-        try Self.requireFew(request.keys?.count, "keys")
-        try Self.requireFew(request.indexes?.count, "indexes")
-        try Self.requireFew(request.streams?.count, "streams")
+        try Self.checkListLength(request.keys?.count, name: "keys")
+        try Self.checkListLength(request.indexes?.count, name: "indexes")
+        try Self.checkListLength(request.streams?.count, name: "streams")
         var pauses = FeedPauses(
             indexes: (request.indexes ?? []).map { .init(table: $0.table, index: $0.index) },
             streams: request.streams ?? []
@@ -53,7 +53,7 @@ extension NodeHost {
         return pauses
     }
 
-    func pending(_ request: ControlAPI.PendingRequest) throws(APIError) -> PendingChanges {
+    func listPendingChanges(_ request: ControlAPI.PendingRequest) throws(APIError) -> PendingChanges {
         let limit = try checked(request.limit ?? 100, "limit", in: 1...ControlLimits.listMax)
         guard request.source ?? self.region.name == self.region.name else {
             return PendingChanges()
@@ -61,7 +61,7 @@ extension NodeHost {
         let filter = ChangeFilter(table: request.table, destination: request.destination)
         let list: PendingList
         do throws(StoreError) {
-            list = try self.turns.node.pendingChanges(filter, limit: limit, now: self.now)
+            list = try self.core.node.pendingChanges(filter, limit: limit, now: self.now)
         } catch {
             throw APIError(500, error.message)
         }
@@ -75,11 +75,11 @@ extension NodeHost {
     func deliverPending(_ request: DeliverRequest, _ reply: RouteReply<DeliveredChanges>)
         throws(APIError)
     {
-        try Self.requireFew(request.ids.count, "ids")
+        try Self.checkListLength(request.ids.count, name: "ids")
         guard !request.next, request.all == request.ids.isEmpty else {
             throw APIError(400, "a node needs either 'ids' or 'all'")
         }
-        guard !self.turns.isStalled else { throw APIError(503, "its disk writes are failing") }
+        guard !self.core.isStalled else { throw APIError(503, "its disk writes are failing") }
         guard request.source ?? self.region.name == self.region.name else {
             return reply.send(DeliveredChanges())
         }
@@ -91,7 +91,7 @@ extension NodeHost {
         )
     }
 
-    func delivered(_ number: UInt64, _ result: Result<[WaitingChange], DeliveryError>) {
+    func completeDelivery(_ number: UInt64, result: Result<[WaitingChange], DeliveryError>) {
         guard let reply = self.faults.deliveries.removeValue(forKey: number) else { return }
         switch result {
         case .success(let changes):
@@ -109,7 +109,7 @@ extension NodeHost {
 
     private func message(_ change: WaitingChange) -> PendingChange {
         .init {
-            ($0.id, $0.table, $0.writtenAtNs) = (change.id, change.table, change.stamp.time)
+            ($0.id, $0.table, $0.writtenAtNs) = (change.id, change.table, change.timestamp.time)
             ($0.source, $0.destination) = (self.region.name, change.destination)
             ($0.key, $0.item) = (Self.json(change.key), change.item.map(Self.json) ?? .null)
             $0.kind =
@@ -124,7 +124,7 @@ extension NodeHost {
     // MARK: Duplicate deliveries
 
     func setDeliveryRules(_ request: RequestRules) throws(APIError) -> RuleHits {
-        try Self.requireFew(request.rules.count, "rules")
+        try Self.checkListLength(request.rules.count, name: "rules")
         var rules: [DuplicateRule] = []
         for rule in request.rules {
             guard rule.effect == RequestEffect.duplicateDelivery.rawValue else {
@@ -147,7 +147,7 @@ extension NodeHost {
                 throw APIError(400, error.message)
             }
         }
-        let removed = self.turns.node.duplicateRules.filter { old in
+        let removed = self.core.node.duplicateRules.filter { old in
             !rules.contains { $0.id == old.id }
         }
         self.faults.duplicates = rules
@@ -158,7 +158,7 @@ extension NodeHost {
     }
 
     func deliveryHits(_: NoParameters) -> RuleHits {
-        .init { $0.rules = self.turns.node.duplicateRules.map(self.message) }
+        .init { $0.rules = self.core.node.duplicateRules.map(self.message) }
     }
 
     private func message(_ rule: DuplicateRule) -> RuleStatus {
@@ -206,6 +206,6 @@ extension NodeHost {
         let recovers = self.faults.disk.failure != nil && fault.failure == nil
         self.faults.disk = fault
         self.disk.files?.fault = fault
-        if recovers { self.retryStalled() }
+        if recovers { self.retryFailedCommit() }
     }
 }

@@ -6,10 +6,10 @@ import Topology
 /// Keeps features unavailable while a node runs a binary that cannot read their data.
 extension NodeHost {
     /// The error that names the first of `nodes` which cannot read `format`, if there is one.
-    func refusal(below format: UInt16, _ lack: String, among nodes: [Topology.Node])
+    func outdatedNodeError(below format: UInt16, reason lack: String, among nodes: [Topology.Node])
         -> ServiceError?
     {
-        self.first(of: nodes, below: format).map { .outdatedNode($0.name, that: lack) }
+        self.firstNode(of: nodes, below: format).map { .outdatedNode($0.name, that: lack) }
     }
 
     /// Reports an outdated node to the core before the core decides a change of a table.
@@ -17,11 +17,11 @@ extension NodeHost {
     /// Only the core knows whether the operation gives the table's record a section.
     func reportOutdatedNode(before operation: DynamoAPI.Operation) {
         guard case .table = operation, !operation.isRead else { return }
-        let node = self.first(of: self.topology.presentNodes, below: Formats.recordSections)
+        let node = self.firstNode(of: self.topology.presentNodes, below: Formats.recordSections)
         self.submit(.outdatedNode(node?.name))
     }
 
-    private func first(of nodes: [Topology.Node], below format: UInt16) -> Topology.Node? {
+    private func firstNode(of nodes: [Topology.Node], below format: UInt16) -> Topology.Node? {
         nodes.first { self.network.format(with: $0.id) ?? format < format }
     }
 }

@@ -8,7 +8,7 @@ import Topology
 extension NodeHost {
     /// Returns the hint for an operation that the core forwards to `node`.
     func leaderHint(for operation: Operation, _ node: NodeID) -> LeaderHint? {
-        guard let route = self.turns.ask({ $0.leaderRoute(of: operation) }) else { return nil }
+        guard let route = self.core.withNode({ $0.leaderRoute(of: operation) }) else { return nil }
         return LeaderHint(
             table: Array(route.table.utf8),
             attribute: route.partitionKey.name,

@@ -7,9 +7,9 @@ import Topology
 extension NodeHost {
     /// Removes the ARN from a response's shard iterator, if an older process could receive it.
     @inline(__always)
-    func compatible(_ answer: Answer) -> Answer {
-        guard case .success(.stream(let response), let note) = answer, !self.prefixesIterators
-        else { return answer }
+    func downgradedIfNeeded(_ reply: OperationOutcome) -> OperationOutcome {
+        guard case .success(.stream(let response), let note) = reply, !self.prefixesIterators
+        else { return reply }
         return .success(.stream(response.withoutIteratorPrefix), note)
     }
 

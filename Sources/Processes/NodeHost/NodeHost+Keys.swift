@@ -6,27 +6,30 @@ import NodeCore
 import Primitives
 import Topology
 
-/// The keys of KMS: a node reads them from the supervisor's file before it serves, and again when
-/// it is told to.
+/// Reads the KMS keys from the supervisor's file, at startup and on request.
 extension NodeHost {
-    /// - Returns: false if the file is there and cannot be read; the former keys stay.
+    /// Loads the keys, or keeps the previous ones and returns false if the file exists but is
+    /// unreadable.
     @discardableResult
     func readKeys() -> Bool {
         guard let saved = self.savedKeys else {
             log("cannot read the KMS keys; keeping their last known state")
             return false
         }
-        var book = KeyBook(RegionKeys.all(saved: saved))
+        var book = KMSKeyStates(RegionKeys.all(saved: saved))
         book.isComplete = self.topology.security.atRest == .encrypted
         self.submit(.keys(book))
         return true
     }
 
-    /// It is found beside the charter: an option would be one that earlier binaries refuse.
+    /// The contents of the key file.
+    ///
+    /// Its path derives from the membership file's, because older binaries would reject a new
+    /// option.
     private var savedKeys: JSONValue? {
-        guard let charter = self.options.charter else { return [:] }
-        let folder = charter.lastIndex(of: "/").map { charter[...$0] } ?? ""
-        guard let bytes = fileBytes("\(folder)services/\(RegionKeys.shelfName).json") else {
+        guard let membership = self.options.membershipFile else { return [:] }
+        let folder = membership.lastIndex(of: "/").map { membership[...$0] } ?? ""
+        guard let bytes = fileBytes("\(folder)services/\(RegionKeys.storeName).json") else {
             return errno == ENOENT ? [:] : nil
         }
         return try? JSONValue(parsing: bytes)

@@ -9,12 +9,12 @@ import Topology
 /// Reports key ranges and their load, and executes an operator's splits and merges.
 extension NodeHost {
     func partitions(_ request: NodeAPI.PartitionsRequest) -> NodeAPI.Partitions {
-        let reports = self.turns.node.cutReports(of: request.table, now: self.now)
-        let limits = self.turns.node.settings.splits ?? SplitLimits()
+        let reports = self.core.node.partitioningReports(of: request.table, now: self.now)
+        let limits = self.core.node.settings.splits ?? SplitLimits()
         return .init {
-            $0.catalogVersion = self.turns.node.catalogVersion
-            $0.catalogLeader = self.turns.node.catalogLeader.map(self.name(of:))
-            $0.periodNs = Self.period(of: self.turns.node)
+            $0.catalogVersion = self.core.node.catalogVersion
+            $0.catalogLeader = self.core.node.catalogLeader.map(self.name(of:))
+            $0.periodNs = Self.loadPeriod(of: self.core.node)
             $0.limits = .init {
                 $0.bytes = limits.bytes
                 ($0.readUnits, $0.writeUnits) = (limits.readUnits, limits.writeUnits)
@@ -24,20 +24,20 @@ extension NodeHost {
         }
     }
 
-    /// Inlined, it crashes the optimizer of Swift 6.3.
-    @inline(never) private static func period(of node: borrowing Node) -> Nanoseconds? {
-        node.heatPeriod
+    /// Returns the load measurement period; inlining this crashes the Swift 6.3 optimizer.
+    @inline(never) private static func loadPeriod(of node: borrowing Node) -> Nanoseconds? {
+        node.loadPeriod
     }
 
-    func survey(_ request: NodeAPI.SurveyRequest) -> Acknowledgment {
-        self.submit(.survey(PartitionID(request.partition)))
+    func findSplitPoint(_ request: NodeAPI.SurveyRequest) -> Acknowledgment {
+        self.submit(.findSplitPoint(PartitionID(request.partition)))
         return Acknowledgment()
     }
 
-    func reshape(_ request: NodeAPI.ReshapeRequest) throws(APIError) -> Acknowledgment {
+    func splitOrMerge(_ request: NodeAPI.ReshapeRequest) throws(APIError) -> Acknowledgment {
         let parents = request.parents.map(PartitionID.init)
-        let at = request.at.flatMap(Self.boundary)
-        let reshaping: Reshaping
+        let at = request.at.flatMap(Self.parseBoundary)
+        let reshaping: RepartitionPlan
         if parents.count == 1, let at {
             reshaping = .split(parents[0], at: at)
         } else if parents.count == 2 {
@@ -45,39 +45,39 @@ extension NodeHost {
         } else {
             throw APIError(400, "expected two 'parents', or one with a split point 'at'")
         }
-        guard self.turns.node.catalogLeader == self.member.id else {
+        guard self.core.node.catalogLeader == self.member.id else {
             throw APIError(503, "this node does not lead the catalog")
         }
-        if let refusal = self.turns.node.refusal(of: reshaping) {
-            throw APIError(409, refusal.rawValue)
+        if let rejection = self.core.node.rejection(of: reshaping) {
+            throw APIError(409, rejection.rawValue)
         }
         self.submit(.reshape(reshaping))
         return Acknowledgment()
     }
 
     /// The ends of a range in hexadecimal.
-    static func span(_ range: KeyRange) -> (String, String?) {
-        (Self.place(range.start), range.end.map(Self.place))
+    static func hexBounds(of range: KeyRange) -> (String, String?) {
+        (Self.hexBoundary(range.start), range.end.map(Self.hexBoundary))
     }
 
     /// The keys at the ends of a range, where these are inside item collections.
-    private static func keys(_ range: KeyRange, _ notation: KeyNotation) -> (String?, String?) {
-        (Self.key(range.start, notation), Self.key(range.end, notation))
+    private static func boundaryKeys(of range: KeyRange, notation: KeyNotation) -> (String?, String?) {
+        (Self.keyText(at: range.start, notation: notation), Self.keyText(at: range.end, notation: notation))
     }
 
-    private static func key(_ boundary: KeyBoundary?, _ notation: KeyNotation) -> String? {
+    private static func keyText(at boundary: KeyBoundary?, notation: KeyNotation) -> String? {
         guard let boundary, !boundary.rest.isEmpty else { return nil }
         return notation.text(of: boundary.bytes)
     }
 
-    private func message(_ report: CutReport, key: String?) -> NodeAPI.Partitions.Table {
+    private func message(_ report: PartitioningReport, key: String?) -> NodeAPI.Partitions.Table {
         let notation = report.notation
         return .init {
             ($0.table, $0.index) = (report.table, report.index)
-            ($0.bornWith, $0.keyForm) = (report.bornWith, notation.form)
-            $0.place = key.flatMap(notation.bytes).map { Self.place(KeyBoundary(key: $0)) }
+            ($0.bornWith, $0.keyForm) = (report.initialCount, notation.form)
+            $0.place = key.flatMap(notation.bytes).map { Self.hexBoundary(KeyBoundary(key: $0)) }
             $0.partitions = report.serving.map { self.message($0, notation) }
-            $0.underWay = report.underWay.map { Self.message($0, notation) }
+            $0.underWay = report.inFlight.map { Self.message($0, notation) }
             $0.history = report.history.map { Self.message($0, notation) }
             $0.retired = report.retired.map { Self.message($0, report) }
             $0.replicas = report.replicas.map { self.message($0, notation) }
@@ -88,55 +88,55 @@ extension NodeHost {
         -> NodeAPI.Partitions.Partition
     {
         .init {
-            ($0.from, $0.to) = Self.span(partition.range)
-            ($0.fromKey, $0.toKey) = Self.keys(partition.range, notation)
+            ($0.from, $0.to) = Self.hexBounds(of: partition.range)
+            ($0.fromKey, $0.toKey) = Self.boundaryKeys(of: partition.range, notation: notation)
             $0.id = partition.id.number
             $0.nodes = partition.replicas.map { self.name(of: $0.node) }
-            guard let hot = self.turns.node.hot(partition.id) else { return }
-            ($0.hotForNs, $0.obstacle) = (self.now.since(hot.since), .some(hot.obstacle?.rawValue))
+            guard let hot = self.core.node.hotPartition(partition.id) else { return }
+            ($0.hotForNs, $0.obstacle) = (self.now.since(hot.since), .some(hot.blocker?.rawValue))
         }
     }
 
-    static func message(_ succession: Succession, _ notation: KeyNotation) -> NodeAPI.Succession {
+    static func message(_ repartition: Repartition, _ notation: KeyNotation) -> NodeAPI.Succession {
         .init {
-            ($0.from, $0.to) = Self.span(succession.range)
-            ($0.fromKey, $0.toKey) = Self.keys(succession.range, notation)
-            $0.kind = succession.isMerge ? "merge" : "split"
-            $0.parents = succession.parents.map(\.number)
-            $0.heirs = succession.heirs.map(\.number)
-            $0.at = Self.place(succession.boundary)
-            $0.atKey = Self.key(succession.boundary, notation)
-            ($0.cause, $0.phase) = ("\(succession.cause)", "\(succession.phase)")
-            $0.beganAtNs = succession.beganAt.nanoseconds
-            $0.endedAtNs = succession.endedAt?.nanoseconds
+            ($0.from, $0.to) = Self.hexBounds(of: repartition.range)
+            ($0.fromKey, $0.toKey) = Self.boundaryKeys(of: repartition.range, notation: notation)
+            $0.kind = repartition.isMerge ? "merge" : "split"
+            $0.parents = repartition.parents.map(\.number)
+            $0.heirs = repartition.children.map(\.number)
+            $0.at = Self.hexBoundary(repartition.boundary)
+            $0.atKey = Self.keyText(at: repartition.boundary, notation: notation)
+            ($0.cause, $0.phase) = ("\(repartition.cause)", "\(repartition.phase)")
+            $0.beganAtNs = repartition.beganAt.nanoseconds
+            $0.endedAtNs = repartition.endedAt?.nanoseconds
         }
     }
 
-    private static func message(_ retired: RetiredPartition, _ report: CutReport)
+    private static func message(_ retired: RetiredPartition, _ report: PartitioningReport)
         -> NodeAPI.Partitions.Retired
     {
         let waits = [
-            ("other regions", retired.owesRegions), ("indexes", retired.owesIndexes),
+            ("other regions", retired.hasUnreplicatedChanges), ("indexes", retired.hasPendingIndexChanges),
             ("triggers", !report.triggers.allSatisfy(retired.triggersDone.contains)),
         ]
         return .init {
-            ($0.from, $0.to) = Self.span(retired.range)
-            ($0.fromKey, $0.toKey) = Self.keys(retired.range, report.notation)
+            ($0.from, $0.to) = Self.hexBounds(of: retired.range)
+            ($0.fromKey, $0.toKey) = Self.boundaryKeys(of: retired.range, notation: report.notation)
             ($0.id, $0.retiredAtNs) = (retired.id.number, retired.retiredAt.nanoseconds)
             $0.waitsFor = waits.filter(\.1).map(\.0)
         }
     }
 
-    private func message(_ replica: CutReport.Replica, _ notation: KeyNotation)
+    private func message(_ replica: PartitioningReport.Replica, _ notation: KeyNotation)
         -> NodeAPI.Partitions.Replica
     {
         .init {
-            ($0.id, $0.lead) = (replica.partition.number, replica.lead.map(Self.message))
-            guard let meter = replica.meter, let span = Self.period(of: self.turns.node) else {
+            ($0.id, $0.lead) = (replica.partition.number, replica.leaderState.map(Self.message))
+            guard let meter = replica.meter, let span = Self.loadPeriod(of: self.core.node) else {
                 return
             }
-            let rate = { Heat.rate(halfUnits: $0, in: span) }
-            ($0.reads, $0.writes) = (meter.heat(in: span).reads, meter.heat(in: span).writes)
+            let rate = { LoadRate.rate(halfUnits: $0, in: span) }
+            ($0.reads, $0.writes) = (meter.load(in: span).reads, meter.load(in: span).writes)
             $0.othersMax = rate(meter.sketch.othersMax)
             $0.keys = meter.sketch.hottest.map { key, counter in
                 .init {
@@ -147,13 +147,13 @@ extension NodeHost {
         }
     }
 
-    private static func message(_ lead: CutReport.Lead) -> NodeAPI.Partitions.Lead {
+    private static func message(_ lead: PartitioningReport.LeaderState) -> NodeAPI.Partitions.Lead {
         .init {
             ($0.term, $0.items, $0.bytes) = (lead.term, lead.items, lead.bytes)
             ($0.hasShards, $0.hasConflicts) = (lead.hasShards, lead.hasConflicts)
             switch lead.middle {
-            case .at(let boundary): $0.middle = Self.place(boundary)
-            case .nowhere(let obstacle): $0.obstacle = obstacle.rawValue
+            case .at(let boundary): $0.middle = Self.hexBoundary(boundary)
+            case .blocked(let blocker): $0.obstacle = blocker.rawValue
             case nil: break
             }
         }

@@ -7,10 +7,10 @@ import NodeCore
 import PartitionStore
 import Primitives
 
-/// What some items are now, for whoever holds a cache against them: no read, so nothing counts it.
+/// Returns current items for comparison with a cache; this is not a read, so it is not metered.
 extension NodeHost {
     private static let peekedMax = 200
-    /// Beyond what a cache tells of its own.
+    /// The largest item to return, which is above the size that a cache reports for its own items.
     private static let peekedBytesMax = 16 << 10
 
     func peek(_ request: NodeAPI.PeekRequest) throws(APIError) -> NodeAPI.Peek {
@@ -23,12 +23,12 @@ extension NodeHost {
     private func storedItem(_ wanted: NodeAPI.PeekRequest.Item) -> NodeAPI.Peek.Item? {
         let now = self.now
         guard let key = try? ItemJSON.read(wanted.key.serialized()),
-            let led = self.turns.node.peek(at: key, of: wanted.table, now: now)
+            let led = self.core.node.peek(at: key, of: wanted.table, now: now)
         else { return nil }
         guard let record = led else { return .init { $0.item = .null } }
         return .init {
-            $0.stamp = "\(record.stamp.time).\(record.stamp.region.rank)"
-            $0.region = self.name(ofRegion: record.stamp.region)
+            $0.stamp = "\(record.timestamp.time).\(record.timestamp.region.rank)"
+            $0.region = self.name(ofRegion: record.timestamp.region)
             guard $0.stamp != wanted.stamp, record.size <= Self.peekedBytesMax else { return }
             $0.item = record.item.map(Self.json) ?? .null
         }

@@ -17,14 +17,14 @@ extension NodeHost {
         let (now, own) = (self.now, self.region.name)
         var report = NodeAPI.Lag()
         for seconds in Self.lagWindows {
-            for lag in self.turns.node.inboundLag(lastSeconds: seconds, now: now) {
-                var entry = self.inbound(lag.histogram, of: lag.table, from: lag.source, seconds)
+            for lag in self.core.node.inboundLag(lastSeconds: seconds, now: now) {
+                var entry = self.inboundLag(lag.histogram, of: lag.table, from: lag.source, seconds: seconds)
                 entry.untilSent = Self.buckets(lag.untilSent)
                 report.inbound.append(entry)
             }
-            for lag in self.turns.node.indexLag(lastSeconds: seconds, now: now) {
+            for lag in self.core.node.indexLag(lastSeconds: seconds, now: now) {
                 let name = "\(lag.table)/\(lag.index)"
-                let entry = self.inbound(lag.histogram, of: name, from: self.member.region, seconds)
+                let entry = self.inboundLag(lag.histogram, of: name, from: self.member.region, seconds: seconds)
                 report.indexes.inbound.append(entry)
                 guard seconds == Self.lagWindows[0] else { continue }
                 let backlog = NodeAPI.Lag.Outbound {
@@ -36,7 +36,7 @@ extension NodeHost {
                 report.indexes.outbound.append(backlog)
             }
         }
-        report.outbound = self.turns.node.outboundLag(now: now).map { lag in
+        report.outbound = self.core.node.outboundLag(now: now).map { lag in
             .init {
                 ($0.table, $0.source) = (lag.table, own)
                 $0.destination = self.name(ofRegion: lag.destination)
@@ -47,11 +47,11 @@ extension NodeHost {
         return report
     }
 
-    private func inbound(
+    private func inboundLag(
         _ histogram: Histogram,
         of table: String,
         from source: RegionID,
-        _ seconds: Int
+        seconds: Int
     ) -> NodeAPI.Lag.Inbound {
         let summary = LagSummary(histogram)
         return .init {
@@ -64,42 +64,42 @@ extension NodeHost {
     }
 
     private static func buckets(_ histogram: Histogram) -> [[UInt64]] {
-        histogram.filled.map { [UInt64($0.bucket), UInt64($0.count)] }
+        histogram.nonEmptyBuckets.map { [UInt64($0.bucket), UInt64($0.count)] }
     }
 
     func digests(_ request: NodeAPI.DigestsRequest) throws(APIError) -> NodeAPI.Digests {
         let now = self.now
-        guard let digests = self.turns.node.digests(of: request.table, now: now) else {
+        guard let digests = self.core.node.digests(of: request.table, now: now) else {
             throw APIError(404, "no table '\(request.table)' in this region")
         }
         return .init { $0.partitions = digests.map(self.message) }
     }
 
     func digestKeys(_ request: NodeAPI.DigestKeysRequest) throws(APIError) -> NodeAPI.DigestKeys {
-        let end = request.to.flatMap(Self.boundary)
-        guard let keys = Self.boundary(request.from).flatMap({ KeyRange(start: $0, end: end) })
+        let end = request.to.flatMap(Self.parseBoundary)
+        guard let keys = Self.parseBoundary(request.from).flatMap({ KeyRange(start: $0, end: end) })
         else {
             throw APIError(400, "the query must name keys: &from=HEX&to=HEX")
         }
         let slice: (keys: [DigestKey], next: KeyBoundary?)?
         do throws(StoreError) {
-            slice = try self.turns.node.digestKeys(keys, of: PartitionID(request.partition))
+            slice = try self.core.node.digestKeys(keys, of: PartitionID(request.partition))
         } catch {
             throw APIError(500, error.message)
         }
         guard let slice else { throw APIError(404, "no partition with these keys is led here") }
         return .init {
             $0.keys = slice.keys.map(self.message)
-            $0.next = slice.next.map(Self.place)
+            $0.next = slice.next.map(Self.hexBoundary)
         }
     }
 
     private func message(_ digest: PartitionDigest) -> NodeAPI.Digests.Partition {
         .init {
             ($0.id, $0.leader) = (digest.id.number, digest.isLeader)
-            ($0.from, $0.to) = Self.span(digest.range)
+            ($0.from, $0.to) = Self.hexBounds(of: digest.range)
             $0.digest = Self.hex(digest.total)
-            $0.cuts = digest.buckets.dropFirst().map { Self.place($0.start) }
+            $0.cuts = digest.buckets.dropFirst().map { Self.hexBoundary($0.start) }
             $0.buckets = digest.buckets.map { Self.hex($0.sum) }
             ($0.items, $0.bytes) = (digest.items, digest.bytes)
         }
@@ -107,8 +107,8 @@ extension NodeHost {
 
     private func message(_ key: DigestKey) -> NodeAPI.DigestKeys.Key {
         .init {
-            ($0.key, $0.time) = (Self.json(key.key), key.stamp.time)
-            ($0.rank, $0.region) = (key.stamp.region.rank, self.name(ofRegion: key.stamp.region))
+            ($0.key, $0.time) = (Self.json(key.key), key.timestamp.time)
+            ($0.rank, $0.region) = (key.timestamp.region.rank, self.name(ofRegion: key.timestamp.region))
             ($0.deleted, $0.hash) = (key.isDeleted, Self.hex(key.hash))
         }
     }
@@ -118,15 +118,15 @@ extension NodeHost {
         return String(repeating: "0", count: 16 - digits.count) + digits
     }
 
-    static func place(_ boundary: KeyBoundary) -> String { Self.hex(boundary.bytes) }
+    static func hexBoundary(_ boundary: KeyBoundary) -> String { Self.hex(boundary.bytes) }
 
-    static func boundary(_ hex: String) -> KeyBoundary? {
-        guard let bytes = Self.bytes(hex), (8...8 + KeyBoundary.restBytesMax).contains(bytes.count)
+    static func parseBoundary(_ hex: String) -> KeyBoundary? {
+        guard let bytes = Self.parseHex(hex), (8...8 + KeyBoundary.restBytesMax).contains(bytes.count)
         else { return nil }
         return KeyBoundary(key: bytes)
     }
 
-    /// Two digits a byte.
+    /// Formats bytes as two hex digits each.
     private static func hex(_ bytes: [UInt8]) -> String {
         let digits = Array("0123456789abcdef".utf8)
         return String(
@@ -135,8 +135,8 @@ extension NodeHost {
         )
     }
 
-    /// Reads ``hex(_:)``; nil when it is something else.
-    private static func bytes(_ hex: String) -> [UInt8]? {
+    /// Parses the output of ``hex(_:)``, or returns nil if the text is malformed.
+    private static func parseHex(_ hex: String) -> [UInt8]? {
         let digits = hex.utf8.compactMap { Character(UnicodeScalar($0)).hexDigitValue }
         guard digits.count == hex.utf8.count, digits.count % 2 == 0 else { return nil }
         return stride(from: 0, to: digits.count, by: 2).map {

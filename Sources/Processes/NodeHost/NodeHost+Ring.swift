@@ -4,20 +4,20 @@ import NodeCore
 import Placement
 import Primitives
 
-/// How far the replicas of the region are from where its ring wants them, as this node knows.
+/// Reports this node's view of how far the region's replicas are from their hash ring placement.
 extension NodeHost {
-    func ring(_ request: NodeAPI.RingRequest) -> NodeAPI.Ring {
+    func ringReport(_ request: NodeAPI.RingRequest) -> NodeAPI.Ring {
         let now = self.now
-        let ring = self.turns.node.ringStatus(now: now)
+        let ring = self.core.node.ringStatus(now: now)
         return .init {
             $0.pid = getpid()
             ($0.adoptedVersion, $0.catalogVersion) = (ring.adoptedVersion, ring.catalogVersion)
-            ($0.leadsCatalog, $0.atRest) = (ring.leadsCatalog, ring.isAtRest)
+            ($0.leadsCatalog, $0.atRest) = (ring.leadsCatalog, ring.isBalanced)
             ($0.movesDone, $0.movesUndone) = (ring.movesDone, ring.movesUndone)
             ($0.movesLeft, $0.bytesReceived) = (ring.movesLeft, ring.bytesReceived)
             ($0.leads, $0.leadsForOthers) = (ring.leads, ring.leadsForOthers)
             $0.mayStop = ring.mayStop
-            $0.heardByAll = self.turns.node.hearing(now: now) == .byAll
+            $0.heardByAll = self.core.node.reachability(now: now) == .byAll
             $0.waitsFor = ring.waitsFor.map(self.name(of:))
             $0.members = ring.members.map { member in
                 .init {
@@ -27,7 +27,7 @@ extension NodeHost {
                 }
             }
             guard request.groups != nil else { return }
-            $0.groups = self.turns.node.placedGroups.map { group in
+            $0.groups = self.core.node.placedGroups.map { group in
                 .init { ($0.token, $0.nodes) = (group.token, group.nodes.map(\.index)) }
             }
         }

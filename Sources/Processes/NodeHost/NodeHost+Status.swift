@@ -12,7 +12,7 @@ import Topology
 /// Builds the node's status report.
 extension NodeHost {
     func status(_: NoParameters) -> NodeAPI.Status {
-        let report = self.turns.node.status(now: self.now)
+        let report = self.core.node.status(now: self.now)
         let usage = ProcessUsage.current()
         // Skew is measured by the difference of these two, so they are read back to back.
         let now = self.loop.now
@@ -22,7 +22,7 @@ extension NodeHost {
             ($0.pid, $0.incarnation, $0.ready) = (getpid(), report.incarnation, report.isReady)
             $0.uptimeMs = (now - self.startedAt) / 1_000_000
             ($0.wallTimeNs, $0.monotonicNs) = (wall.nanoseconds, now)
-            $0.exactZeroNs = SkewedClock.exactZero(origin: self.loop.origin)
+            $0.exactZeroNs = SkewedClock.wallTimeAtZero(origin: self.loop.origin)
             $0.residentBytes = usage.residentBytes
             $0.storeBytes = self.disk.memoryUsage.map { memory in
                 .init {
@@ -30,21 +30,21 @@ extension NodeHost {
                     $0.tableReaders = memory.tableReaders
                 }
             }
-            $0.logBytes = UInt64(self.disk.storage.journal.livingBytes)
+            $0.logBytes = UInt64(self.disk.storage.journal.liveBytes)
             $0.cpuMicroseconds = usage.cpuNanoseconds / 1_000
             $0.program = self.program
             $0.applyLogError = self.applyLog?.failure
             $0.traces = self.tracer?.status
-            ($0.disk, $0.diskError) = (self.diskWord, self.stall?.message)
+            ($0.disk, $0.diskError) = (self.diskStatus, self.stallError?.message)
             $0.clock.offsetNs = self.wallClock.settings.offsetNanoseconds
             $0.clock.driftPpm = self.wallClock.settings.driftPPM
-            $0.greatestStampNs = report.greatestStamp
+            $0.greatestStampNs = report.latestTimestamp
             $0.pausedReplication =
                 self.names(report.paused)
                 + report.pausedTables.map { "\(self.name(ofRegion: $0.region)) of \($0.table)" }
             $0.catalog.leader = report.catalogLeader.map(self.name(of:))
             $0.catalog.term = report.catalogTerm
-            $0.catalog.version = self.turns.node.catalogVersion
+            $0.catalog.version = self.core.node.catalogVersion
             $0.peers = report.peers.map(self.message)
             $0.unreached = self.topology.presentNodes
                 .filter { $0.id != self.member.id && !self.network.isConnected(to: $0.id) }
@@ -58,8 +58,8 @@ extension NodeHost {
         }
     }
 
-    var diskWord: String {
-        switch self.stall {
+    var diskStatus: String {
+        switch self.stallError {
         case nil: "ok"
         case .noSpace: "full"
         case .io, .corrupt: "fails"

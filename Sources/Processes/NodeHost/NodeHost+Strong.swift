@@ -5,9 +5,9 @@ import NodeCore
 import Primitives
 import Topology
 
-/// Strong tables: how they stand, and when there can be none.
+/// Reports the state of MRSC tables, and checks that all nodes support them.
 extension NodeHost {
-    func message(_ report: StrongReport) -> NodeAPI.StrongTable {
+    func message(_ report: StrongTableReport) -> NodeAPI.StrongTable {
         .init {
             ($0.name, $0.voters) = (report.name, self.names(report.voters))
             $0.witness = report.witness.map(self.name(ofRegion:))
@@ -18,15 +18,16 @@ extension NodeHost {
                 return .init {
                     $0.leader = .some(log.leader.map(self.name(ofRegion:)))
                     ($0.term, $0.commit, $0.applied) = (log.term, log.commit, log.applied)
-                    ($0.heard, $0.level) = (self.names(log.heard), log.isLevel)
+                    ($0.heard, $0.level) = (self.names(log.reachable), log.isCaughtUp)
                 }
             }
         }
     }
 
-    /// Why a table cannot be made strong, or dissolved, yet: a node could not read of it.
-    func refusal(ofStrong request: UpdateTableRequest) -> ServiceError? {
-        let hasStrong = self.turns.node.features.format ?? 0 >= Formats.strongTables
+    /// Returns an error if the request creates or dissolves an MRSC table in a format that some
+    /// node cannot read.
+    func formatRejection(ofMRSCUpdate request: UpdateTableRequest) -> ServiceError? {
+        let hasStrong = self.core.node.features.format ?? 0 >= Formats.strongTables
         let deletes = (request.replicas + [request.witness].compactMap { $0 }).contains {
             $0 == .delete(region: $0.region)
         }
@@ -35,6 +36,6 @@ extension NodeHost {
             request.isStrong
             ? (Formats.strongTables, "does not support MRSC tables")
             : (Formats.survivors, "cannot convert an MRSC table to a single Region")
-        return self.refusal(below: format, lack, among: self.topology.presentNodes)
+        return self.outdatedNodeError(below: format, reason: lack, among: self.topology.presentNodes)
     }
 }

@@ -15,8 +15,8 @@ extension NodeHost {
 
     func tables(_: NoParameters) -> NodeAPI.TableDescriptions {
         .init {
-            $0.catalogVersion = self.turns.node.catalogVersion
-            $0.tables = self.turns.node.tableOverviews(now: self.now).map(Self.message)
+            $0.catalogVersion = self.core.node.catalogVersion
+            $0.tables = self.core.node.tableOverviews(now: self.now).map(Self.message)
         }
     }
 
@@ -38,7 +38,7 @@ extension NodeHost {
 
     func item(_ request: ItemRequest) throws(APIError) -> NodeAPI.ItemHistory {
         var history = NodeAPI.ItemHistory()
-        guard let table = self.turns.node.table(named: request.table) else { return history }
+        guard let table = self.core.node.table(named: request.table) else { return history }
         let regions = table.global?.replicas.map(\.region) ?? [self.region.id]
         history.replicas = self.names(regions.filter { $0 != table.global?.strong?.witness })
         history.keySchema = table.schema.attributes
@@ -49,7 +49,7 @@ extension NodeHost {
         else { return history }
         history.key = Self.json(key.keyItem(table.schema))
         do throws(StoreError) {
-            let versions = try self.turns.node.versions(of: key, in: table.id, now: self.now)
+            let versions = try self.core.node.versions(of: key, in: table.id, now: self.now)
             history.current = versions?.current.map(self.version)
             history.versions = versions?.all.prefix(Self.versionsMax).map(self.version)
         } catch {
@@ -59,12 +59,12 @@ extension NodeHost {
     }
 
     private func version(_ record: ItemRecord) -> StoredVersion {
-        let stamp = record.stamp
+        let timestamp = record.timestamp
         return .init {
             $0.item = record.item.map(Self.json) ?? .null
-            $0.timestamp = "\(stamp.time).\(stamp.region.rank)"
+            $0.timestamp = "\(timestamp.time).\(timestamp.region.rank)"
             ($0.writtenAtMs, $0.writtenIn) = (
-                stamp.time / 1_000_000, self.name(ofRegion: stamp.region)
+                timestamp.time / 1_000_000, self.name(ofRegion: timestamp.region)
             )
         }
     }

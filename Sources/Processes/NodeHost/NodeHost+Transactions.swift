@@ -9,8 +9,8 @@ import Topology
 /// Reports the transactions that the node has coordinated or received.
 extension NodeHost {
     func transactions(_: NoParameters) -> NodeAPI.Transactions {
-        let report = self.turns.node.transactionReport(now: self.now)
-        let startedAt = SkewedClock.exactZero(origin: self.loop.origin) &+ self.startedAt
+        let report = self.core.node.transactionReport(now: self.now)
+        let startedAt = SkewedClock.wallTimeAtZero(origin: self.loop.origin) &+ self.startedAt
         return .init {
             ($0.region, $0.startedAtNs) = (self.region.name, startedAt)
             $0.completeSinceNs = max(startedAt, report.completeSince)
@@ -28,14 +28,14 @@ extension NodeHost {
                 }
             }
             $0.arrivals = report.arrivals.entries.map(self.message)
-            $0.forgotten = report.arrivals.hasForgotten
-            $0.readsForgotten = report.arrivals.hasForgottenReads
+            $0.forgotten = report.arrivals.hasEvicted
+            $0.readsForgotten = report.arrivals.hasEvictedReads
         }
     }
 
     private func message(_ entry: TransactionArrivals.Entry) -> NodeAPI.Transactions.Arrival {
         // A transaction began before its first item arrived, even if its region's clock is ahead.
-        let (id, zero) = (entry.transaction.id, SkewedClock.exactZero(origin: self.loop.origin))
+        let (id, zero) = (entry.transaction.id, SkewedClock.wallTimeAtZero(origin: self.loop.origin))
         return .init {
             ($0.id, $0.source) = (id.text, self.name(ofRegion: entry.source))
             $0.beganNs = entry.first.map { min(id.time, zero &+ $0.nanoseconds) } ?? id.time

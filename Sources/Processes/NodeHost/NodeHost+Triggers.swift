@@ -11,14 +11,14 @@ extension NodeHost {
         let progress = self.triggerProgress
         return .init {
             ($0.triggers, $0.readers) = (progress.triggers, progress.readers)
-            ($0.region, $0.catalogVersion) = (self.region.name, self.turns.node.catalogVersion)
-            $0.calls = self.turns.node.triggerJournal.entries.map(self.message)
+            ($0.region, $0.catalogVersion) = (self.region.name, self.core.node.catalogVersion)
+            $0.calls = self.core.node.triggerJournal.entries.map(self.message)
         }
     }
 
     var triggerProgress: NodeAPI.TriggerProgress {
         .init {
-            $0.triggers = self.turns.node.triggersKnown.map { known in
+            $0.triggers = self.core.node.knownTriggers.map { known in
                 let settings = known.description.trigger.settings
                 return .init {
                     ($0.id, $0.table) = (known.description.id.text, known.description.stream.table)
@@ -28,7 +28,7 @@ extension NodeHost {
                     $0.warnings = self.warnings(about: known.description.trigger)
                 }
             }
-            $0.readers = self.turns.node.triggerReports(now: self.now).map(self.message)
+            $0.readers = self.core.node.triggerReports(now: self.now).map(self.message)
         }
     }
 
@@ -52,7 +52,7 @@ extension NodeHost {
 
     private func message(_ call: TriggerJournal.Entry) -> NodeAPI.TriggerCall {
         // The core's copy of the origin is stable, so every report gives a call the same time.
-        let zero = self.turns.node.exactClockZero ?? 0
+        let zero = self.core.node.exactClockZero ?? 0
         return .init {
             ($0.id, $0.table, $0.function) = (call.trigger.text, call.table, call.function)
             ($0.changes, $0.error) = (call.changes, call.error)
@@ -63,12 +63,12 @@ extension NodeHost {
     private func message(_ report: TriggerReport) -> NodeAPI.TriggerReader {
         let now = self.loop.now
         let wall = self.wallClock.now(now).nanoseconds
-        let account = report.account
+        let account = report.counters
         // After the clock is set back, changes lie in its future, but they are still waiting.
         let waited = report.waitingSince.map { now - min(now, $0.nanoseconds) } ?? 0
         return .init {
             ($0.id, $0.partition) = (report.id.text, report.partition.number)
-            ($0.taken, $0.abandoned) = (account.taken, account.abandoned)
+            ($0.taken, $0.abandoned) = (account.processed, account.abandoned)
             ($0.skipped, $0.failedCalls) = (account.skipped, account.failedCalls)
             ($0.lastError, $0.reportError) = (account.lastError, account.reportError)
             $0.hasMissed = account.hasMissed

@@ -9,24 +9,24 @@ extension NodeHost {
         if request.boot == self.startedAt { self.usagePages.drop(through: request.through ?? 0) }
         if self.usagePages.hasRoom {
             self.usagePages.add(
-                self.turns.node.takeUsage(withKeys: request.keys == true),
-                self.front.takeRequests(),
+                self.core.node.takeUsage(withKeys: request.keys == true),
+                self.server.takeRequestCounts(),
                 regionName: { self.topology.region($0).name },
-                tableName: { self.turns.node.tableName(of: $0) }
+                tableName: { self.core.node.tableName(of: $0) }
             )
         }
         let response = self.usagePages.response(
             boot: self.startedAt,
-            catalogVersion: self.turns.node.catalogVersion,
-            backfills: self.turns.node.backfillShares(now: self.now)
+            catalogVersion: self.core.node.catalogVersion,
+            backfills: self.core.node.indexBackfillProgress(now: self.now)
         )
         reply.send(encoded: response)
     }
 
     func resources(_: NoParameters) -> NodeAPI.Resources {
         .init {
-            $0.catalogVersion = self.turns.node.catalogVersion
-            $0.resources = self.turns.node.resourceReports().map(Self.message)
+            $0.catalogVersion = self.core.node.catalogVersion
+            $0.resources = self.core.node.resourceReports().map(Self.message)
         }
     }
 

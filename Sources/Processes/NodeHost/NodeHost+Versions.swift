@@ -3,12 +3,12 @@ import NodeCore
 import Primitives
 import Topology
 
-/// What a supervisor needs to restart nodes one by one, with another binary.
+/// Supports the supervisor's rolling upgrades.
 extension NodeHost {
-    private static let reliefMillisecondsMax: UInt64 = 600_000
+    private static let drainMillisecondsMax: UInt64 = 600_000
 
     var program: NodeAPI.Program {
-        let own = self.network.terms.own
+        let own = self.network.negotiator.own
         return .init {
             $0.build = self.options.build
             $0.formats = .init {
@@ -18,16 +18,16 @@ extension NodeHost {
                 guard let format = self.network.format(with: node.id) else { return nil }
                 return .init { ($0.node, $0.format) = (node.name, format) }
             }
-            $0.refusals = self.network.refusals.count
-            $0.lastRefusal = self.network.refusals.last
+            $0.refusals = self.network.rejections.count
+            $0.lastRefusal = self.network.rejections.last
         }
     }
 
-    func relieve(_ request: NodeAPI.DrainRequest) throws(APIError) -> NodeAPI.Relief {
+    func drainLeadership(_ request: NodeAPI.DrainRequest) throws(APIError) -> NodeAPI.Relief {
         guard let node = self.topology.node(named: request.node),
-            request.ms <= Self.reliefMillisecondsMax
+            request.ms <= Self.drainMillisecondsMax
         else { throw APIError(400, "'node' must name a node, and 'ms' be at most ten minutes") }
-        self.submit(.relieve(node.id, until: self.now + .milliseconds(request.ms)))
-        return .init { $0.leading = self.turns.node.transferableCount }
+        self.submit(.drain(node.id, until: self.now + .milliseconds(request.ms)))
+        return .init { $0.leading = self.core.node.transferableCount }
     }
 }

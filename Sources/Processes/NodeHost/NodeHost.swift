@@ -13,78 +13,84 @@ import Topology
 /// Why a node could not start.
 public struct NodeHostError: Error, CustomStringConvertible, Sendable {
     public var description: String
-    /// What the node has on disk is no good: it will not start with that again.
-    public var isDamage = false
+    /// Whether the node's data is corrupt, so that restarting with it will fail again.
+    public var isCorruption = false
 
     init(_ description: String) { self.description = description }
 
     init(_ error: StoreError) {
         self.description = error.message
-        if case .corrupt = error { self.isDamage = true }
+        if case .corrupt = error { self.isCorruption = true }
     }
 }
 
-/// One replica node on a libuv loop.
+/// Runs one database node on a libuv loop.
 ///
-/// It turns bytes and time into events, and effects into writes and sends; it decides nothing.
-/// Everything happens on the thread that calls ``run(_:)``; the class is not `Sendable` on purpose.
+/// The host turns bytes and time into events for the core, and the core's effects into writes and
+/// sends; it makes no decisions itself. A request such as PutItem enters through ``NodeHTTPServer``
+/// and `submit`. At the end of each loop turn, the host commits the core's writes to disk and only
+/// then sends its messages and responses.
+///
+/// Everything runs on the thread that calls ``run(_:)``, so the class is deliberately not
+/// `Sendable`.
 public final class NodeHost {
     let loop: EventLoop
-    /// In the numbers of the data.
+    /// The topology, with the region and node IDs that the stored data uses.
     private(set) var topology: Topology
-    private(set) var charter: Charter
-    /// Of the charter; every message is held against it.
+    private(set) var membership: ClusterMembership
+    /// The membership's layout, against which incoming messages are validated.
     @exclusivity(unchecked) private var layout: ClusterLayout
     let options: NodeOptions
     let member: Topology.Node
     let isSynced: Bool
     let secrets: NodeKeys
-    @exclusivity(unchecked) var turns: NodeLoop
+    @exclusivity(unchecked) var core: NodeLoop
     private(set) var disk: NodeDisk
     private(set) var applyLog: ApplyLog?
     @exclusivity(unchecked) private(set) var tracer: NodeTracer?
-    /// Room for the effects of a turn, reused.
+    /// A reusable buffer for a turn's effects.
     @exclusivity(unchecked) private var effects: [Effect] = []
     private(set) lazy var network = self.makeNetwork()
-    private(set) lazy var front = self.makeFront()
-    private lazy var peerLanes = PeerLanes(
+    private(set) lazy var server = self.makeServer()
+    private lazy var peerLanes = PeerAdmissionLanes(
         self.loop,
         nodes: self.topology.nodes.count,
         bytesRead: { [unowned self] in self.disk.bytesRead },
         backlog: { [unowned self] in self.network.backlog(to: $0) }
     )
-    private lazy var functions = self.makeFunctions()
+    private lazy var functions = self.makeTriggerInvoker()
     @exclusivity(unchecked) var wallClock: SkewedClock
     @exclusivity(unchecked) var probes: ProbeTable
-    @exclusivity(unchecked) var arrivals = ArrivalTable()
+    @exclusivity(unchecked) var arrivals = ProbeArrivalTable()
     @exclusivity(unchecked) var peerClocks = PeerClocks()
     @exclusivity(unchecked) var usagePages = UsagePages()
     var lastChanges: SerializedChanges?
-    /// Somebody waits for a copy of the store.
+    /// Whether a copy of the item store is in progress.
     var isCopying = false
-    /// What faults have last said of replication; a core that replaces this one is told it too.
-    var replicationOrders: [Event] = []
+    /// The events that set the current replication faults, which are replayed to a replacement
+    /// core.
+    var replicationFaultEvents: [Event] = []
     var faults = HostFaults()
     let startedAt: UInt64
-    /// Why the node cannot go on.
+    /// The fatal error that stopped the node.
     private var failure: NodeHostError?
-    /// Something was written since memory was last looked at.
+    /// Whether the node has written more than an idle amount since it last reclaimed resources.
     @exclusivity(unchecked) private var hasCommitted = false
-    private var owesTrim = true
+    private var needsTrim = true
     /// Fires at the core's next deadline; a stalled turn leaves it unarmed until the commit.
     @exclusivity(unchecked) private var tickAlarm: LoopAlarm?
-    /// The batch of a turn could not be written: nothing leaves until it can.
+    /// When a turn's commit first failed; no effect leaves the node until that commit succeeds.
     @exclusivity(unchecked) private var stalledSince: UInt64?
 
-    /// Why it could not, the last time that it was tried.
-    private(set) var stall: StoreError?
+    /// The error of the latest failed commit attempt.
+    private(set) var stallError: StoreError?
 
-    /// When the log last told of a slow disk.
-    private var toldSlowAt: UInt64 = 0
+    /// When a slow commit was last logged.
+    private var slowCommitLoggedAt: UInt64 = 0
 
     static let slowCommit: UInt64 = 200_000_000
     static let stallRetry: UInt64 = 500_000_000
-    /// A turn that writes no more than this is none that memory is kept for.
+    /// The largest commit that still counts as idle when memory is reclaimed.
     static let idleBytesMax = 4_096
     static let trimInterval: UInt64 = 10_000_000_000
 
@@ -107,11 +113,11 @@ public final class NodeHost {
             throw NodeHostError("\(error)")
         }
         self.loop.origin = options.clockOrigin
-        let file = try NodeCharter.file(options)
-        let found = try NodeCharter(options, file)
-        self.charter = found.charter
-        self.layout = found.charter.layout
-        self.topology = file.numbered(by: found.charter)
+        let file = try NodeMembershipLoader.loadTopology(options)
+        let found = try NodeMembershipLoader(options, file)
+        self.membership = found.membership
+        self.layout = found.membership.layout
+        self.topology = file.applying(found.membership)
         guard let member = self.topology.node(named: options.node) else {
             throw NodeHostError(
                 "topology \(options.topology) has no node '\(options.node)'; it has: "
@@ -123,35 +129,35 @@ public final class NodeHost {
         self.isSynced = self.topology.durability == .disk
         self.wallClock = SkewedClock(member.clock)
         self.startedAt = self.loop.now
-        // A drift of the topology counts from the start.
+        // A clock drift in the topology counts from the node's start.
         self.wallClock.set(member.clock, monotonic: self.startedAt)
         self.probes = ProbeTable(startedAt: self.startedAt)
         self.secrets = try NodeKeys(options, self.topology)
-        self.loop.hostBook = self.secrets.hosts
+        self.loop.hostDirectory = self.secrets.hosts
         let (keys, now) = (self.secrets.storage, self.loop.now)
         let opened = try Self.open(options, found, self.topology, member, keys, now: now)
         self.disk = opened.disk
-        self.turns = NodeLoop(opened.node)
+        self.core = NodeLoop(opened.node)
     }
 
-    private struct Opened: ~Copyable {
+    private struct OpenedNode: ~Copyable {
         var disk: NodeDisk
         var node: Node
     }
 
     private static func open(
         _ options: NodeOptions,
-        _ found: NodeCharter,
+        _ found: NodeMembershipLoader,
         _ topology: Topology,
         _ member: Topology.Node,
         _ keys: Keychain?,
         now: UInt64
-    ) throws(NodeHostError) -> Opened {
+    ) throws(NodeHostError) -> OpenedNode {
         do throws(StoreError) {
             let instant = Instant(nanoseconds: now)
-            let known = found.known
+            let known = found.storedIdentity
             guard known != nil || options.bootstraps else {
-                // What is not empty is not a lost disk; opening it says what it is.
+                // A lost disk leaves an empty directory, so reject one that holds unknown files.
                 let entries = directoryEntries(options.data)
                 if let file = entries.first(where: { $0 != "identity.new" }) {
                     throw .io(
@@ -160,22 +166,22 @@ public final class NodeHost {
                     )
                 }
                 let disk = try NodeDisk.none
-                let settings = NodeSettings(options, found.charter, topology, member, 0)
+                let settings = NodeSettings(options, found.membership, topology, member, 0)
                 let node = try Node(settings: settings, storage: disk.storage, now: instant)
-                return Opened(disk: disk, node: node)
+                return OpenedNode(disk: disk, node: node)
             }
             let incarnation = known?.incarnation ?? 1
             let disk = try NodeDisk(
                 options.data,
-                Self.identity(options, found.charter, incarnation),
+                Self.identity(options, found.membership, incarnation),
                 create: known == nil,
                 isSynced: topology.durability == .disk,
                 keys: keys,
                 lastStart: options.lastStart
             )
-            let settings = NodeSettings(options, found.charter, topology, member, incarnation)
+            let settings = NodeSettings(options, found.membership, topology, member, incarnation)
             let node = try Node(settings: settings, storage: disk.storage, now: instant)
-            return Opened(disk: disk, node: node)
+            return OpenedNode(disk: disk, node: node)
         } catch {
             throw NodeHostError(error)
         }
@@ -183,14 +189,14 @@ public final class NodeHost {
 
     private static func identity(
         _ options: NodeOptions,
-        _ charter: Charter,
+        _ membership: ClusterMembership,
         _ incarnation: UInt32
     ) -> StoreIdentity {
         StoreIdentity(
             cluster: options.cluster,
             node: options.node,
             incarnation: incarnation,
-            charter: charter.text
+            membership: membership.text
         )
     }
 
@@ -208,20 +214,20 @@ public final class NodeHost {
                 try self.loop.dieWithParent { [loop] in loop.stop() }
             }
             self.tracer = self.makeTracer()
-            self.front.spans = self.tracer?.requests
+            self.server.spans = self.tracer?.requests
             if self.options.startsTogether {
                 let others = self.topology.presentRegions.map(\.id).filter {
                     $0 != self.member.region
                 }
-                self.replicationOrders = [.pauseReplication(to: others)]
+                self.replicationFaultEvents = [.pauseReplication(to: others)]
                 self.submit(.pauseReplication(to: others))
             }
             if self.options.startsTogether || self.electsAtOnce { self.submit(.startedTogether) }
             self.readKeys()
             self.loop.acceptsOwnUserOnly = self.topology.security.inside == .closed
-            self.front.refusesPages = self.topology.security.inside == .closed
+            self.server.rejectsBrowsers = self.topology.security.inside == .closed
             try self.network.start()
-            try self.front.listen(port: self.port(self.member.clientPort))
+            try self.server.listen(port: self.port(self.member.clientPort))
             self.tickAlarm = try self.loop.alarm { [unowned self] in self.tick() }
             self.tickAlarm?.arm(at: self.loop.now + NodeTiming.tick)
             // Each node has its own phase, so that the nodes of a machine do not flush together.
@@ -248,8 +254,8 @@ public final class NodeHost {
         return self.region.nodes.count == 1 && (isImmediate || self.topology.servesAnyRegion)
     }
 
-    private func makeFront() -> ClientFront {
-        ClientFront(
+    private func makeServer() -> NodeHTTPServer {
+        NodeHTTPServer(
             loop: self.loop,
             seed: processSeed() ^ UInt64(self.member.id.index),
             endpoint: ServiceEndpoint(
@@ -257,79 +263,79 @@ public final class NodeHost {
                 address: "127.0.0.1:\(self.port(self.region.port))"
             ),
             bytesRead: { [unowned self] in self.disk.bytesRead },
-            hearing: { [unowned self] in self.turns.node.hearing(now: self.now) },
+            reachability: { [unowned self] in self.core.node.reachability(now: self.now) },
             onOperation: { [unowned self] operation, id in
                 self.reportOutdatedNode(before: operation)
-                guard let refusal = self.refusal(of: operation) else {
-                    guard let (effect, filter) = self.front.staleRead(id) else {
+                guard let rejection = self.formatRejection(of: operation) else {
+                    guard let (effect, filter) = self.server.staleRead(id) else {
                         return self.submit(.operation(operation, .client(id)))
                     }
                     return self.submit(.staleRead(operation, id, effect, filter))
                 }
-                self.turns.add(.answer(.client(id), .failure(refusal)))
+                self.core.add(.respond(.client(id), .failure(rejection)))
             },
-            onControl: { [unowned self] request in self.control(request) }
+            onControl: { [unowned self] request in self.serveControlRequest(request) }
         )
     }
 
-    private func makeFunctions() -> FunctionCaller {
-        FunctionCaller(
+    private func makeTriggerInvoker() -> TriggerInvoker {
+        TriggerInvoker(
             self.loop,
-            kinesis: self.topology.tables.kinesisPort,
+            kinesisPort: self.topology.tables.kinesisPort,
             tables: { [unowned self] in self.topology.tables },
             directory: self.options.functions,
             environment: { [unowned self] in self.functionEnvironment },
-            mayBegin: { [unowned self] call in self.turns.mayBegin(call: call, now: self.now) },
-            answered: { [unowned self] call, answer in self.submit(.answered(call, answer)) }
+            mayBegin: { [unowned self] call in self.core.mayBegin(call: call, now: self.now) },
+            onResult: { [unowned self] call, response in self.submit(.functionReturned(call, response)) }
         )
     }
 
-    /// Made anew for each call: keys change while a node runs.
+    /// The environment for trigger commands, rebuilt for each call because access keys can change.
     private var functionEnvironment: [String] {
         let region = self.region
         // The folder of functions lies in the cluster's directory.
         let directory = (self.options.functions ?? "") + "/.."
-        let door = Admittance(self.topology.security, directory: directory, read: fileBytes)
-        // Whoever defined the function says where its programs are.
-        return door.granted(to: .current).without("PATH")
+        let access = ClusterClientAccess(self.topology.security, directory: directory, read: fileBytes)
+        // Each function's definition supplies its own PATH.
+        return access.addingCredentials(to: .current).without("PATH")
             .setting(["AWS_REGION": region.name, "AWS_DEFAULT_REGION": region.name])
-            .pointing(to: door.address(self.port(region.port)), region: region.name).lines
+            .settingEndpoint(access.address(self.port(region.port)), region: region.name).lines
     }
 
     private func makeNetwork() -> PeerNetwork {
-        // Nodes that number regions otherwise must not understand each other.
-        let name = "\(self.options.portOffset)/\(self.charter.origin)\(self.options.founding)"
+        // Nodes that number the regions differently must reject each other.
+        let name = "\(self.options.portOffset)/\(self.membership.origin)\(self.options.clusterInstanceID)"
         let key = XXHash64.hash(Array(name.utf8))
         return PeerNetwork(
             loop: self.loop,
             selfID: self.member.id,
             clusterKey: key,
             tls: self.secrets.peers,
-            terms: FormatTerms(self.disk.formats) { [unowned self] format in
-                (try? self.disk.raise(to: format)) != nil
+            negotiator: FormatNegotiator(self.disk.formats) { [unowned self] format in
+                (try? self.disk.raiseFormat(to: format)) != nil
             },
             ports: self.peerPorts,
             names: self.topology.nodes.map(\.name),
             links: self.inboundLinks,
-            fault: { [unowned self] message, sender in
+            validate: { [unowned self] message, sender in
                 switch message {
-                // Operations are checked where they are read.
-                case .operation, .operationAnswer(_, .answered): return nil
+                // Operations are validated when they are decoded.
+                case .operation, .operationResponse(_, .http): return nil
                 default:
                     let wall = self.wallClock.now(self.loop.now)
-                    return message.fault(from: sender, in: self.layout, wall: wall)
+                    return message.validationError(from: sender, in: self.layout, wall: wall)
                 }
             },
             deliver: { [unowned self] message, sender, now in
                 self.receive(message, from: sender, now: now)
             },
-            changed: { [unowned self] event in self.submit(event) },
+            onConnectionEvent: { [unowned self] event in self.submit(event) },
             report: { log($0) }
         )
     }
 
     private func settings(incarnation: UInt32) -> NodeSettings {
-        NodeSettings(self.options, self.charter, self.topology, self.member, incarnation)
+        NodeSettings(self.options, self.membership, self.topology, self.member, incarnation)
     }
 
     private var peerPorts: [UInt16] {
@@ -340,20 +346,21 @@ public final class NodeHost {
         self.topology.nodes.map { self.topology.linkSettings(from: $0.id, to: self.member.id) }
     }
 
-    /// Reads charter and topology again, and goes by them from now on.
+    /// Rereads and applies the membership and the topology.
     ///
-    /// Links and the clock stay as they are: the supervisor sets them, with the faults in force.
+    /// Links and the clock stay unchanged, because the supervisor sets them together with the
+    /// active faults.
     func reload() throws(NodeHostError) {
-        let file = try NodeCharter.file(self.options)
-        self.charter = try NodeCharter.later(than: self.charter, self.options)
-        self.topology = file.numbered(by: self.charter)
-        self.layout = self.charter.layout
-        let incarnation = self.turns.node.incarnation
+        let file = try NodeMembershipLoader.loadTopology(self.options)
+        self.membership = try NodeMembershipLoader.reload(replacing: self.membership, options: self.options)
+        self.topology = file.applying(self.membership)
+        self.layout = self.membership.layout
+        let incarnation = self.core.node.incarnation
         self.submit(.layout(self.layout))
         self.submit(.settings(self.settings(incarnation: incarnation)))
         self.readKeys()
         self.peerLanes.grow(to: self.topology.nodes.count)
-        self.network.follow(
+        self.network.updatePeers(
             ports: self.peerPorts,
             names: self.topology.nodes.map(\.name),
             links: self.inboundLinks
@@ -368,60 +375,62 @@ public final class NodeHost {
 
     // MARK: Events
 
-    /// Passes one event to the core, with clocks read now: after the bytes that caused it were
-    /// read, so that a pause of the process between reading and answering cannot make a lease
-    /// look alive.
-    func submit(_ event: Event) { self.deliver(event, now: self.now) }
+    /// Passes one event to the core, with the current time.
+    ///
+    /// The clocks are read after the bytes that caused the event, so a process pause between
+    /// reading and responding cannot make an expired lease look valid.
+    func submit(_ event: Event) { self.submit(event, now: self.now) }
 
-    private func deliver(_ event: Event, now: Instant) {
-        self.tracer?.take(event, at: now.nanoseconds)
-        let isTaken = self.turns.offer(event, now: now, wall: self.wallClock.now(now.nanoseconds))
-        guard !isTaken else { return }
+    private func submit(_ event: Event, now: Instant) {
+        self.tracer?.traceEvent(event, at: now.nanoseconds)
+        let isAccepted = self.core.offer(event, now: now, wall: self.wallClock.now(now.nanoseconds))
+        guard !isAccepted else { return }
         switch event {
         case .operation(_, .client(let id)), .staleRead(_, let id, _, _):
-            self.front.answer(id, .failure(.internalServer))
+            self.server.respond(to: id, with: .failure(.internalServer))
         default: break
         }
     }
 
     private func tick() {
-        let former = self.turns.ask { $0.exactClockZero } ?? 0
-        if let zero = SkewedClock.exactZero(origin: self.loop.origin, movedFrom: former) {
+        let former = self.core.withNode { $0.exactClockZero } ?? 0
+        if let zero = SkewedClock.wallTimeAtZero(origin: self.loop.origin, movedFrom: former) {
             self.submit(.exactClock(zero: zero))
         }
         self.submit(.tick)
-        self.tellClock()
-        // From then on no earlier binary can go on with these data, nor beside this node.
-        if let format = self.turns.ask({ $0.features.format }) { self.network.write(format) }
+        self.sendClockReadingIfDue()
+        // Once the format is raised, an older binary can neither open this data nor connect to this
+        // node.
+        if let format = self.core.withNode({ $0.features.format }) { self.network.raiseWrittenFormat(to: format) }
     }
 
     private func receive(_ message: Message, from sender: NodeID, now: Instant) {
-        guard !self.turns.isStalled else { return }
-        self.count(message, from: sender, now: now)
+        guard !self.core.isStalled else { return }
+        self.recordIfProbe(message, from: sender, now: now)
         guard case .operation(let call, let request) = message else {
-            return self.takeInTurn(.message(message, from: sender), now: now)
+            return self.admitPeerEvent(.message(message, from: sender), now: now)
         }
         let origin = Origin.peer(sender, call: call)
         do throws(ServiceError) {
-            let operation = try DynamoAPI.Operation(handedOver: request)
+            let operation = try DynamoAPI.Operation(forwarded: request)
             self.reportOutdatedNode(before: operation)
-            self.takeInTurn(.operation(operation, origin), now: self.now)
+            self.admitPeerEvent(.operation(operation, origin), now: self.now)
         } catch {
-            self.turns.add(.answer(origin, .failure(error)))
+            self.core.add(.respond(origin, .failure(error)))
         }
     }
 
-    /// Passes on what another node says; its reads may have to wait.
-    private func takeInTurn(_ event: Event, now: Instant) {
+    /// Submits a peer's event to the core, or queues it if it is a read whose lane has no room.
+    private func admitPeerEvent(_ event: Event, now: Instant) {
         guard let lane = self.peerLanes.lane(of: event) else {
-            return self.deliver(event, now: now)
+            return self.submit(event, now: now)
         }
-        if lane.begin() {
-            self.deliver(event, now: now)
-            return lane.end()
+        if lane.tryEnter() {
+            self.submit(event, now: now)
+            return lane.leave()
         }
-        // What is late has been given up by whoever asked.
-        lane.add { [unowned self] isLate in if !isLate { self.submit(event) } }
+        // Drop a late read: its sender has already timed out.
+        lane.enqueue { [unowned self] isLate in if !isLate { self.submit(event) } }
     }
 
     /// Returns freed memory while writes continue, and flushes what is left once they stop.
@@ -431,29 +440,29 @@ public final class NodeHost {
         self.disk.reclaimSpace(among: self.topology.presentNodes.count)
         if self.hasCommitted {
             self.hasCommitted = false
-            self.owesTrim = true
-            return self.disk.trim()
+            self.needsTrim = true
+            return self.disk.trimMemory()
         }
-        self.disk.storage.rest()
-        guard self.owesTrim else { return }
-        self.owesTrim = false
-        self.disk.trim()
+        self.disk.storage.flushWhileIdle()
+        guard self.needsTrim else { return }
+        self.needsTrim = false
+        self.disk.trimMemory()
     }
 
-    /// Commits what the turn changed, then lets its effects out.
+    /// Ends the core's turn, commits its writes, and then performs its effects.
     private func endTurn() {
-        guard !self.turns.isStalled else { return }
+        guard !self.core.isStalled else { return }
         let now = self.loop.now
-        self.turns.endTurn(now: Instant(nanoseconds: now), wall: self.wallClock.now(now))
-        self.finishTurn()
+        self.core.endTurn(now: Instant(nanoseconds: now), wall: self.wallClock.now(now))
+        self.commitAndPerformEffects()
     }
 
-    private func finishTurn() {
+    private func commitAndPerformEffects() {
         if let applyLog = self.applyLog {
-            applyLog.append(self.turns.node.takeSwept(), now: self.loop.now, self.turns.node)
-            let deliveries = self.turns.node.takeDeliveries()
+            applyLog.append(self.core.node.takeSweepRecords(), now: self.loop.now, self.core.node)
+            let deliveries = self.core.node.takeDeliveries()
             if !deliveries.isEmpty {
-                applyLog.append(deliveries, now: self.loop.now, self.turns.node)
+                applyLog.append(deliveries, now: self.loop.now, self.core.node)
             }
         }
         do throws(StoreError) {
@@ -461,124 +470,128 @@ public final class NodeHost {
             if bytes > 0 {
                 let start = self.loop.now
                 try self.disk.commit(sync: self.isSynced)
-                self.tellIfSlow(since: start)
+                self.logIfCommitWasSlow(since: start)
                 if bytes > Self.idleBytesMax { self.hasCommitted = true }
             }
         } catch {
-            return self.stalled(error)
+            return self.handleCommitFailure(error)
         }
         if let applyLog = self.applyLog {
-            let records = self.turns.node.takeApplied()
-            if !records.isEmpty { applyLog.append(records, now: self.loop.now, self.turns.node) }
+            let records = self.core.node.takeApplyRecords()
+            if !records.isEmpty { applyLog.append(records, now: self.loop.now, self.core.node) }
         }
         var effects: [Effect] = []
         swap(&effects, &self.effects)
         let sentAt = self.now
-        self.turns.committed(now: sentAt, into: &effects)
-        self.tracer?.turnEnded(effects, &self.turns.node, at: sentAt.nanoseconds)
-        for effect in effects { self.perform(effect, sentAt) }
+        self.core.committed(now: sentAt, into: &effects)
+        self.tracer?.traceEffects(effects, &self.core.node, at: sentAt.nanoseconds)
+        for effect in effects { self.perform(effect, sentAt: sentAt) }
         effects.removeAll(keepingCapacity: true)
         swap(&effects, &self.effects)
-        self.tickAlarm?.arm(at: self.turns.nextTick(now: sentAt).nanoseconds)
-        if let failure = self.turns.node.storeFailure {
+        self.tickAlarm?.arm(at: self.core.nextTick(now: sentAt).nanoseconds)
+        if let failure = self.core.node.storeFailure {
             log("the store cannot be read, so this node stops")
             self.failure = NodeHostError(failure)
             self.loop.stop()
         }
     }
 
-    /// Everything on the node waits for its disk: whoever looks for a cause finds it in the log.
-    private func tellIfSlow(since start: UInt64) {
+    /// Logs a slow commit, with a rate limit, because it delays everything else on the node.
+    private func logIfCommitWasSlow(since start: UInt64) {
         let now = self.loop.now
-        guard now - start > Self.slowCommit, now > self.toldSlowAt + Self.trimInterval else {
+        guard now - start > Self.slowCommit, now > self.slowCommitLoggedAt + Self.trimInterval else {
             return
         }
-        self.toldSlowAt = now
+        self.slowCommitLoggedAt = now
         log("the disk took \((now - start) / 1_000_000) ms for a commit")
     }
 
-    /// The disk did not take the turn: writes fail until it does, and nothing is promised.
-    private func stalled(_ error: StoreError) {
-        self.stall = error
+    /// Stalls the node after a failed commit.
+    ///
+    /// Requests fail and nothing is acknowledged until a retry succeeds.
+    private func handleCommitFailure(_ error: StoreError) {
+        self.stallError = error
         if self.stalledSince == nil {
             log("disk writes are failing: \(error.message)")
-            // Peers take this node for lost until it can keep its promises again.
+            // Disconnect, so that peers treat this node as down until it can write durably again.
             self.network.suspend()
         }
         self.loop.timer(afterNanoseconds: Self.stallRetry) { [unowned self] in
-            self.retryStalled()
+            self.retryFailedCommit()
         }
-        for id in self.turns.commitFailed() { self.front.answer(id, .failure(.internalServer)) }
+        for id in self.core.commitFailed() { self.server.respond(to: id, with: .failure(.internalServer)) }
         guard self.stalledSince == nil else { return }
         self.stalledSince = self.loop.now
-        // Also of those whose entries are on their way nobody will hear until the disk writes.
-        self.front.refuseAll()
+        // Requests whose entries are already replicating cannot complete either until the disk
+        // recovers.
+        self.server.failAllPending()
     }
 
-    func retryStalled() {
+    func retryFailedCommit() {
         guard let since = self.stalledSince else { return }
         self.disk.resume()
         do throws(StoreError) {
             try self.disk.commit(sync: self.isSynced)
         } catch {
-            return self.stalled(error)
+            return self.handleCommitFailure(error)
         }
         log("disk writes recovered after \((self.loop.now - since) / 1_000_000) ms")
         self.stalledSince = nil
-        self.stall = nil
-        // Before there are streams again: what the turn had to say to peers is old, and is dropped.
-        self.finishTurn()
+        self.stallError = nil
+        // Finish before reconnecting, so that the turn's outdated messages to peers are dropped.
+        self.commitAndPerformEffects()
         self.network.resume()
     }
 
     // MARK: Effects
 
-    private func perform(_ effect: Effect, _ sentAt: Instant) {
+    private func perform(_ effect: Effect, sentAt: Instant) {
         switch effect {
         case .send(let message, let node):
             self.network.send(message, to: node, sentAt: sentAt)
-        case .answer(.client(let id), let answer):
-            self.front.answer(id, self.compatible(answer))
-        case .answer(.peer(let node, let call), let answer):
+        case .respond(.client(let id), let response):
+            self.server.respond(to: id, with: self.downgradedIfNeeded(response))
+        case .respond(.peer(let node, let call), let response):
             self.network.send(
-                .operationAnswer(call: call, AnswerEncoder.forPeer(self.compatible(answer))),
+                .operationResponse(call: call, NodeResponseEncoder.encodeForPeer(self.downgradedIfNeeded(response))),
                 to: node,
                 sentAt: sentAt
             )
-        case .answer(.statement, _), .answer(.asker, _):
+        case .respond(.statement, _), .respond(.peerStatement, _):
             preconditionFailure("answered inside the core")
-        case .servedStale(let id): self.front.confirmStaleRead(id)
-        case .delivered(let number, let result): self.delivered(number, result)
-        case .call(let call): self.functions.call(call)
-        case .endCall(let call): self.functions.end(call)
-        case .archive(let block): self.archive(block)
-        case .handOver(let id, let operation, let node, let call):
-            guard let request = operation.encoded() ?? self.front.handOver(id) else { return }
-            self.front.setLeaderHint(id, self.leaderHint(for: operation, node))
+        case .servedStale(let id): self.server.confirmStaleRead(id)
+        case .delivered(let number, let result): self.completeDelivery(number, result: result)
+        case .invokeFunction(let call): self.functions.call(call)
+        case .cancelInvocation(let call): self.functions.cancel(call)
+        case .archive(let block): self.writeArchiveBlock(block)
+        case .forward(let id, let operation, let node, let call):
+            guard let request = operation.encoded() ?? self.server.forwardableBytes(of: id) else { return }
+            self.server.setLeaderHint(id, self.leaderHint(for: operation, node))
             self.network.send(.operation(call: call, request: request), to: node, sentAt: sentAt)
         case .adoptIncarnation(let incarnation):
-            self.adopt(incarnation)
-        case .complaint(let text): log(text)
+            self.startIncarnation(incarnation)
+        case .logWarning(let text): log(text)
         case .probed(_, let id, let sentAt, let arrivedAt, let returnedAt):
             let oneWay = arrivedAt.since(sentAt)
-            self.probeReturned(id, roundTrip: returnedAt.since(sentAt), oneWay: oneWay)
+            self.handleProbeReply(id, roundTrip: returnedAt.since(sentAt), oneWay: oneWay)
         }
     }
 
-    /// A node that came back empty starts anew with the incarnation that its region gave it.
-    private func adopt(_ incarnation: UInt32) {
+    /// Gives a node that lost its data a new disk and core, under the incarnation that its region
+    /// assigned.
+    private func startIncarnation(_ incarnation: UInt32) {
         do throws(StoreError) {
             var disk = try NodeDisk(
                 self.options.data,
-                Self.identity(self.options, self.charter, incarnation),
+                Self.identity(self.options, self.membership, incarnation),
                 create: true,
                 isSynced: self.isSynced,
                 keys: self.secrets.storage,
                 lastStart: self.options.lastStart
             )
-            try disk.raise(to: self.disk.formats.written)
+            try disk.raiseFormat(to: self.disk.formats.written)
             let settings = self.settings(incarnation: incarnation)
-            self.turns.replace(try Node(settings: settings, storage: disk.storage, now: self.now))
+            self.core.replace(try Node(settings: settings, storage: disk.storage, now: self.now))
             self.disk = disk
             disk.files?.fault = self.faults.disk
         } catch {
@@ -587,9 +600,9 @@ public final class NodeHost {
             return self.loop.stop()
         }
         log("restarted without data; now incarnation \(incarnation)")
-        // What the former core was told has gone with it.
+        // The new core lacks the keys, faults and connections that the previous one knew.
         self.readKeys()
-        for order in self.replicationOrders { self.submit(order) }
+        for event in self.replicationFaultEvents { self.submit(event) }
         self.submit(.duplicateDeliveries(self.faults.duplicates))
         for other in self.topology.nodes where self.network.isConnected(to: other.id) {
             self.submit(.connected(other.id))

@@ -3,21 +3,21 @@ import EventLoop
 import TLS
 import Topology
 
-/// The keys that a node's topology has it use.
+/// The encryption keys that a node's topology requires.
 struct NodeKeys {
-    /// Nil where the inside is open.
+    /// The TLS context for peer streams, or nil without `inside: closed`.
     private(set) var peers: TLSContext?
-    /// Nil where data are not encrypted.
+    /// The storage keys, or nil without encryption at rest.
     private(set) var storage: Keychain?
-    /// Nil on one machine; else all that the node says and hears is encrypted by it.
-    private(set) var hosts: HostBook?
+    /// The hosts and the key that encrypts all traffic between them, or nil on a single machine.
+    private(set) var hosts: HostDirectory?
 
     init(_ options: NodeOptions, _ topology: Topology) throws(NodeHostError) {
         let security = topology.security
         guard !topology.hasHosts else {
             do throws(TLSError) {
                 let hosts = topology.hosts(portOffset: options.portOffset)
-                self.hosts = try HostsKey.book(of: hosts, listensAt: options.address)
+                self.hosts = try HostsKey.hostDirectory(of: hosts, listensAt: options.address)
             } catch {
                 throw NodeHostError(error.message)
             }

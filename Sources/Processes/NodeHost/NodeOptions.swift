@@ -2,7 +2,7 @@ public import EventLoop
 public import Primitives
 public import Tracing
 
-/// What `atoll node` is told.
+/// The command-line options of `atoll node`.
 public struct NodeOptions: Sendable {
     /// The topology's file.
     public var topology: String
@@ -12,46 +12,47 @@ public struct NodeOptions: Sendable {
     public var cluster = "atoll"
     /// Whether an empty data directory begins a new node; otherwise it is one that lost its disk.
     public var bootstraps = false
-    /// Every node of the cluster was dead before any of those that run now was started.
+    /// Whether this is a cold start: all nodes were down before any running node was started.
     ///
-    /// The supervisor then has faults to put in force, and says when other regions may be sent to.
+    /// Replication to other regions then waits until the supervisor has applied the faults and
+    /// enables it.
     public var startsTogether = false
     /// Added to every port of the topology.
     public var portOffset = 0
     /// Whether the node ends when its standard input closes, as a child of the supervisor does.
     public var diesWithParent = false
-    /// The file that every applied version is told in; nil for none.
+    /// The file that logs every applied version, or nil for none.
     public var applyLog: String?
-    /// What all parts of a recording say, that file among them.
+    /// The ID that all files of a recording share, including the apply log.
     public var recording: String?
-    /// The file of the cluster's charter; without it the data directory's own counts.
-    public var charter: String?
-    /// Where functions are defined by name.
+    /// The cluster's membership file; without it, the data directory's copy applies.
+    public var membershipFile: String?
+    /// The folder of named function definitions.
     public var functions: String?
-    /// Where archives and backups are kept.
-    public var vault: String?
+    /// The folder for archives and backups.
+    public var backupStore: String?
     /// The newest format that the gateway reads, which no upgrade changes; 0 if it is unknown.
     public var gatewayFormat: UInt16 = 0
     /// The files of the keys that `inside: closed` and `at-rest: encrypted` need.
     public var clusterKey: String?
     public var storageKeys: String?
-    /// Data that count fewer starts and stops are a copy that was put back.
+    /// The expected count of starts and stops; data with a lower count is a restored copy.
     public var lastStart: UInt32 = 0
     /// Names this binary in reports.
     public var build = ""
-    /// Goes over what the topology says.
+    /// Overrides the topology's replication delay.
     public var replicationDelay: ReplicationDelay?
-    /// Goes over what the topology says.
+    /// Overrides the topology's time scale.
     public var time: TimeScale?
     /// Turns immediate mode on, whatever the topology says.
     public var isImmediate = false
-    /// Where the topology names hosts: at which address the node lets the others in.
-    public var address = ListenAddress.every
-    /// Added to the machine's monotonic clock, so that it shows what those of other hosts show.
+    /// The address to listen on if the topology names hosts.
+    public var address = ListenAddress.wildcard
+    /// The offset that aligns this machine's monotonic clock with those of the other hosts.
     public var clockOrigin: UInt64 = 0
-    /// Tells its cluster from an earlier one of the same nodes, where agents have founded it.
-    public var founding = ""
-    /// Where spans go; nil for nowhere.
+    /// Distinguishes a cluster that agents created from an earlier one with the same nodes.
+    public var clusterInstanceID = ""
+    /// The destination of trace spans, or nil if tracing is off.
     public var traces: TraceSettings?
 
     public init(topology: String, node: String, data: String) {

@@ -5,10 +5,10 @@ import Primitives
 import Topology
 
 extension NodeSettings {
-    /// What the core of a node is told; `topology` is in the numbers of the charter.
+    /// Builds the core's settings; `topology` must use the membership's IDs.
     init(
         _ options: NodeOptions,
-        _ charter: Charter,
+        _ membership: ClusterMembership,
         _ topology: Topology,
         _ member: Topology.Node,
         _ incarnation: UInt32
@@ -17,10 +17,10 @@ extension NodeSettings {
         self.init(
             id: member.id,
             incarnation: incarnation,
-            layout: charter.layout,
+            layout: membership.layout,
             replicationFactor: topology.replicationFactor,
             partitionsPerTable: topology.partitionsPerNewTable,
-            stampsAreHybrid: topology.stamps == .hybrid,
+            usesHybridClock: topology.timestamps == .hybrid,
             seed: UInt64(member.id.index) &+ processSeed()
         )
         self.replicationDelay = options.replicationDelay ?? topology.replication
@@ -36,10 +36,10 @@ extension NodeSettings {
         self.capacity = topology.tables.capacity
         self.streamBytesMax = topology.tables.streamBytesMax
         self.hasKinesis = topology.tables.kinesisPort != nil
-        self.leadersAnswerReads = topology.tables.eventualReads == .leader
+        self.readsFromLeader = topology.tables.eventualReads == .leader
         self.recordsApplies = options.applyLog != nil
         self.recordsWaits = options.traces != nil
         self.recordsSweeps = options.applyLog != nil
-        self.exactClockZero = SkewedClock.exactZero(origin: options.clockOrigin)
+        self.exactClockZero = SkewedClock.wallTimeAtZero(origin: options.clockOrigin)
     }
 }

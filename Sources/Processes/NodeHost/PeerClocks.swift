@@ -1,31 +1,32 @@
 import Primitives
 
-/// How far the wall clocks of the region's other nodes are ahead of this one's, as they told it.
+/// Tracks how far the wall clocks of the region's other nodes are ahead of this node's.
 ///
-/// All processes read one monotonic clock, so the way of a reading adds no error. Those of several
-/// hosts agree on one as well as their agents could measure.
+/// All processes on a machine share one monotonic clock, so transit time adds no error. Across
+/// hosts, the monotonic clocks agree as closely as the agents could measure.
 struct PeerClocks {
     private static let interval: Nanoseconds = .seconds(1)
-    /// An older reading may be of a clock that was set since, or of a former process.
+    /// The age at which a reading expires, because the clock may have been set or the process
+    /// restarted.
     private static let ageMax: Nanoseconds = .seconds(3)
 
     private var readings: [NodeID: (offset: Int64, at: Instant)] = [:]
     private var dueAt = Instant.zero
 
-    /// True once in each interval: this node tells its own.
+    /// Returns true once per interval, when this node should send its own reading.
     mutating func isDue(now: Instant) -> Bool {
         guard self.dueAt <= now else { return false }
         self.dueAt = now + Self.interval
         return true
     }
 
-    mutating func take(_ wall: WallTime, at: Instant, of node: NodeID, own: WallTime, now: Instant)
+    mutating func record(_ wall: WallTime, at: Instant, of node: NodeID, own: WallTime, now: Instant)
     {
         let offset = Int128(wall.nanoseconds) + Int128(now.since(at)) - Int128(own.nanoseconds)
         self.readings[node] = (Int64(clamping: offset), min(at, now))
     }
 
-    /// In nanoseconds; nil when the node has not told it lately.
+    /// Returns a node's offset in nanoseconds, or nil without a recent reading.
     func offset(of node: NodeID, now: Instant) -> Int64? {
         self.readings[node].flatMap { now.since($0.at) < Self.ageMax ? $0.offset : nil }
     }

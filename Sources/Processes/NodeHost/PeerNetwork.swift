@@ -3,45 +3,50 @@ public import NodeCore
 public import Primitives
 public import TLS
 
-/// The streams between this node and all others: frames in, frames out, and the links' delays.
+/// Sends and receives frames between this node and all others, and emulates the links' delays.
 ///
-/// Each node dials every other node once and sends on that stream only; what it receives comes on
-/// the streams that others dialled. So each directed link has its own stream, and a one-way cut
-/// stops one direction only. A stream either delivers in order or breaks: whenever a frame had to
-/// be dropped, the stream is closed afterwards, and both sides' cores learn of the new one. What no
-/// node of this cluster says closes it at once.
+/// Each node dials every other node once and sends only on that stream; it receives on the streams
+/// that the others dialled. Each directed link therefore has its own stream, and a one-way cut
+/// stops only one direction.
+///
+/// A stream either delivers in order or breaks. After a dropped frame the stream is closed, and
+/// both cores learn of its replacement. An invalid message closes the stream at once.
 public final class PeerNetwork {
     /// Frames' bytes that may wait in memory for delayed delivery, over all links.
     static let delayedBytesMax = 256 << 20
     /// Bytes that may wait to be sent on one stream.
     static let outboundBytesMax = 64 << 20
-    /// With more than this before them, items that were read are not sent: what keeps the cluster
-    /// together shares the stream.
+    /// The backlog above which read results are sent without their items, to protect the heartbeats
+    /// and Raft messages on the same stream.
     static let itemsBytesMax = 16 << 20
-    static let redial: Nanoseconds = .milliseconds(50)
-    /// All processes of a machine read one monotonic clock: no frame is sent later than it comes.
+    static let redialDelay: Nanoseconds = .milliseconds(50)
+    /// The tolerance for a send time in the future.
+    ///
+    /// All processes on a machine share one monotonic clock, so a valid frame never arrives before
+    /// it was sent.
     static let clockSlack: Nanoseconds = .seconds(1)
-    /// How often streams give back room that they have not needed.
-    static let restInterval: Nanoseconds = .seconds(10)
-    /// Reasons to close a stream that are told, each once.
+    /// How often streams release unused buffer capacity.
+    static let shrinkInterval: Nanoseconds = .seconds(10)
+    /// The most distinct rejection reasons that are logged, once each.
     static let reportsMax = 64
-    /// Streams that have not said whose they are, beyond one for each node; the oldest gives way.
-    static let strangersMax = 64
-    /// For a node that was dialled to prove that it has the key; then it is dialled again.
-    static let handshakePatience: Nanoseconds = .seconds(5)
+    /// The most unidentified streams, in addition to one per node; beyond that the oldest is
+    /// closed.
+    static let unidentifiedMax = 64
+    /// The time that a dialled node has to prove that it has the key, before it is redialled.
+    static let handshakeTimeout: Nanoseconds = .seconds(5)
 
     private let loop: EventLoop
     private let selfID: NodeID
     private let clusterKey: UInt64
     private let tls: TLSContext?
-    @exclusivity(unchecked) public private(set) var terms: FormatTerms
-    /// How often a stream of a known sender was closed for what came on it, and why last.
-    private(set) var refusals: (count: Int, last: String?) = (0, nil)
+    @exclusivity(unchecked) public private(set) var negotiator: FormatNegotiator
+    /// How many streams of identified senders were rejected, and the latest reason.
+    private(set) var rejections: (count: Int, last: String?) = (0, nil)
     private var ports: [UInt16]
     private var names: [String]
-    private let fault: (Message, NodeID) -> MessageFault?
+    private let validate: (Message, NodeID) -> InvalidMessageError?
     private let deliver: (Message, NodeID, Instant) -> Void
-    private let changed: (Event) -> Void
+    private let onConnectionEvent: (Event) -> Void
     private let report: (String) -> Void
     private var reported: Set<String> = []
     @exclusivity(unchecked) private var outgoing: [Outgoing]
@@ -56,59 +61,56 @@ public final class PeerNetwork {
 
     /// One dialled stream.
     private struct Outgoing {
-        /// Nil until the other node has proved what it must.
+        /// The stream, or nil until it is connected and any TLS handshake has succeeded.
         var stream: SecureStream?
         var connection: TCPConnection? { self.stream?.tcp }
         var isDialling = false
         var isCut = false
         var hasDropped = false
-        /// What the other node has said of its formats so far.
-        var answer: [UInt8] = [] {
+        /// The bytes received so far of the peer's handshake reply, which lists its formats.
+        var handshakeReply: [UInt8] = [] {
             didSet {
-                self.formats = FrameFormat.formats(inAnswer: self.answer)
+                self.formats = FrameFormat.formats(inResponse: self.handshakeReply)
                 self.lastFormat = self.formats?.newest ?? self.lastFormat
             }
         }
-        /// The decoded answer; nil until it is complete.
+        /// The peer's formats, or nil until its reply is complete.
         private(set) var formats: Formats?
         private(set) var lastFormat: UInt16?
     }
 
-    /// - Parameters:
-    ///   - loop: the node's loop.
-    ///   - selfID: this node.
-    ///   - clusterKey: must be equal on both ends of a stream: nodes of different clusters on one
-    ///     machine refuse each other.
-    ///   - tls: with it streams are encrypted, and only of those who have its key.
-    ///   - terms: which formats this node has, and others must have.
-    ///   - ports: the peer port of every node, by its id; 0 for one that is not there any more.
-    ///   - names: what every node is called, by its id.
-    ///   - links: the inbound link from every node, by its id.
-    ///   - fault: says what is wrong with a message of a sender, nil when nothing is.
-    ///   - deliver: takes a message, its sender and the instant at which it is delivered.
-    ///   - changed: takes `connected`, `heard` and `disconnected`.
-    ///   - report: takes a line for people.
+    /// Creates the network of node `selfID`.
+    ///
+    /// `clusterKey` must be equal at both ends of a stream, so that different clusters on one
+    /// machine reject each other. `tls` encrypts the streams and admits only peers that have its
+    /// key. `negotiator` decides which formats peers must support.
+    ///
+    /// `ports`, `names` and the inbound `links` are indexed by node ID; a removed node has port 0.
+    ///
+    /// `validate` returns the error in a message, if any. `deliver` receives each message with its
+    /// sender and delivery time. `onConnectionEvent` receives changes of inbound and outbound
+    /// streams, and `report` receives log lines.
     public init(
         loop: EventLoop,
         selfID: NodeID,
         clusterKey: UInt64,
         tls: TLSContext? = nil,
-        terms: FormatTerms = FormatTerms(),
+        negotiator: FormatNegotiator = FormatNegotiator(),
         ports: [UInt16],
         names: [String],
         links: [LinkSettings],
-        fault: @escaping (Message, NodeID) -> MessageFault?,
+        validate: @escaping (Message, NodeID) -> InvalidMessageError?,
         deliver: @escaping (Message, NodeID, Instant) -> Void,
-        changed: @escaping (Event) -> Void,
+        onConnectionEvent: @escaping (Event) -> Void,
         report: @escaping (String) -> Void
     ) {
         self.loop = loop
         self.selfID = selfID
         self.ports = ports
         self.names = names
-        self.fault = fault
+        self.validate = validate
         self.deliver = deliver
-        self.changed = changed
+        self.onConnectionEvent = onConnectionEvent
         self.report = report
         self.outgoing = ports.map { _ in Outgoing() }
         self.links = links.enumerated().map { index, settings in
@@ -116,14 +118,14 @@ public final class PeerNetwork {
         }
         self.clusterKey = clusterKey
         self.tls = tls
-        self.terms = terms
+        self.negotiator = negotiator
     }
 
     private var hello: [UInt8] {
-        FrameFormat.hello(from: self.selfID, clusterKey: self.clusterKey, formats: self.terms.own)
+        FrameFormat.hello(from: self.selfID, clusterKey: self.clusterKey, formats: self.negotiator.own)
     }
 
-    /// The port that is listened on, once it is.
+    /// The bound port, or nil before the node listens.
     public var port: UInt16? { self.listener?.port }
 
     public func start() throws(LoopError) {
@@ -133,19 +135,18 @@ public final class PeerNetwork {
             self.accept(connection)
         }
         self.loop.timer(
-            afterNanoseconds: Self.restInterval,
-            everyNanoseconds: Self.restInterval
+            afterNanoseconds: Self.shrinkInterval,
+            everyNanoseconds: Self.shrinkInterval
         ) { [unowned self] in
-            for stream in self.incoming { stream.rest() }
+            for stream in self.incoming { stream.shrinkBuffer() }
         }
         self.dialAll()
     }
 
-    /// Dials the nodes that have joined, and ends the streams of those that are gone.
+    /// Dials the nodes that have joined, and closes the streams to removed nodes.
     ///
-    /// The arguments are those of the initializer, as they are by now. Links that there are stay
-    /// as they were set.
-    func follow(ports: [UInt16], names: [String], links: [LinkSettings]) {
+    /// The arguments are as in the initializer. Existing links keep their settings.
+    func updatePeers(ports: [UInt16], names: [String], links: [LinkSettings]) {
         for index in self.ports.count..<ports.count {
             self.outgoing.append(Outgoing())
             self.links.append(
@@ -165,17 +166,17 @@ public final class PeerNetwork {
 
     func isConnected(to node: NodeID) -> Bool { self.outgoing[Int(node.index)].connection != nil }
 
-    /// The format that was agreed on for the stream to a node; nil until the node has taken it.
+    /// Returns the format negotiated with a node, or nil until the node has accepted the stream.
     public func format(with node: NodeID) -> UInt16? {
-        self.outgoing[Int(node.index)].formats.flatMap { self.terms.own.agreed(with: $0) }
+        self.outgoing[Int(node.index)].formats.flatMap { self.negotiator.own.negotiated(with: $0) }
     }
 
     /// The newest format that a node read when it was last connected; nil if it never was.
     func lastFormat(of node: NodeID) -> UInt16? { self.outgoing[Int(node.index)].lastFormat }
 
     /// The round trip of the real network to a node on another host; nil without a stream.
-    func distance(to node: NodeID) -> Nanoseconds? {
-        self.outgoing[Int(node.index)].connection?.distance
+    func roundTripTime(to node: NodeID) -> Nanoseconds? {
+        self.outgoing[Int(node.index)].connection?.minRoundTrip
     }
 
     /// Bytes that wait to be sent to a node.
@@ -199,7 +200,7 @@ public final class PeerNetwork {
         guard backlog < Self.outboundBytesMax else { return connection.abort() }
         guard format >= Formats.backups, backlog <= Self.itemsBytesMax else {
             // Only an old or congested peer needs a changed copy of the message.
-            var reduced = format < Formats.backups ? message.undated ?? message : message
+            var reduced = format < Formats.backups ? message.withoutCommitTimes ?? message : message
             if backlog > Self.itemsBytesMax { reduced = reduced.withoutItems(of: self.selfID) }
             return stream.write { FrameFormat.append(reduced, sentAt: sentAt, to: &$0) }
         }
@@ -218,51 +219,51 @@ public final class PeerNetwork {
         guard isFree, self.ports[slot] != 0, !self.isSuspended else { return }
         self.outgoing[slot].isDialling = true
         self.loop.connect(port: self.ports[slot]) { [unowned self] result in
-            guard case .success(let connection) = result else { return self.dialled(nil, node) }
-            guard let tls = self.tls else { return self.dialled(SecureStream(connection), node) }
-            self.loop.shakeHands(on: connection, tls, patience: Self.handshakePatience) {
-                [unowned self] in self.dialled($0, node)
+            guard case .success(let connection) = result else { return self.finishDial(nil, to: node) }
+            guard let tls = self.tls else { return self.finishDial(SecureStream(connection), to: node) }
+            self.loop.performHandshake(on: connection, tls, timeout: Self.handshakeTimeout) {
+                [unowned self] in self.finishDial($0, to: node)
             }
         }
     }
 
-    private func dialled(_ stream: SecureStream?, _ node: NodeID) {
+    private func finishDial(_ stream: SecureStream?, to node: NodeID) {
         let slot = Int(node.index)
         self.outgoing[slot].isDialling = false
         guard let stream else { return self.dialLater(node) }
         let connection = stream.tcp
-        // The port of a node that is gone may be another's by now.
+        // A removed node's port may belong to another process by now.
         guard !self.isSuspended, self.ports[slot] != 0 else { return connection.abort() }
         self.outgoing[slot].stream = stream
         self.outgoing[slot].hasDropped = false
         connection.retainedBytesMax = TCPConnection.busyRetainedBytes
         connection.onRead = { [unowned self] bytes in
-            let goesOn = stream.read(bytes) {
-                let lacking = FrameFormat.answerSize - self.outgoing[slot].answer.count
-                self.outgoing[slot].answer += $0.prefix(lacking)
+            let isStreamOpen = stream.read(bytes) {
+                let lacking = FrameFormat.responseSize - self.outgoing[slot].handshakeReply.count
+                self.outgoing[slot].handshakeReply += $0.prefix(lacking)
             }
-            if !goesOn { connection.abort() }
+            if !isStreamOpen { connection.abort() }
         }
         connection.onClose = { [unowned self] _ in
-            self.outgoing[slot].answer = []
+            self.outgoing[slot].handshakeReply = []
             self.outgoing[slot].stream = nil
-            self.changed(.disconnected(node))
+            self.onConnectionEvent(.disconnected(node))
             self.dialLater(node)
         }
         stream.write { $0 += self.hello }
-        self.changed(.connected(node))
+        self.onConnectionEvent(.connected(node))
     }
 
     private func dialLater(_ node: NodeID) {
-        self.loop.timer(afterNanoseconds: Self.redial) { [unowned self] in self.dial(node) }
+        self.loop.timer(afterNanoseconds: Self.redialDelay) { [unowned self] in self.dial(node) }
     }
 
     // MARK: Receiving
 
     private func accept(_ connection: TCPConnection) {
         guard !self.isSuspended else { return connection.abort() }
-        let strangers = self.incoming.filter { $0.sender == nil && !$0.isClosed }
-        if strangers.count >= self.ports.count + Self.strangersMax { self.close(strangers[0]) }
+        let unidentified = self.incoming.filter { $0.sender == nil && !$0.isClosed }
+        if unidentified.count >= self.ports.count + Self.unidentifiedMax { self.close(unidentified[0]) }
         let stream = InboundStream(connection: connection, hello: self.hello, tls: self.tls)
         self.incoming.append(stream)
         connection.onRead = { [unowned self, unowned stream] bytes in
@@ -276,137 +277,140 @@ public final class PeerNetwork {
     private func read(_ bytes: UnsafeRawBufferPointer, from stream: InboundStream) {
         guard !stream.isClosed else { return }
         guard stream.append(bytes) else {
-            return self.refuse(stream, "it is not encrypted with the cluster's key")
+            return self.reject(stream, reason: "it is not encrypted with the cluster's key")
         }
         do throws(FrameError) {
             while let frame = try stream.next() {
-                if stream.announce() { self.announced(stream) }
+                if stream.markIdentifiedOnce() { self.handleHello(on: stream) }
                 guard !stream.isClosed else { return }
-                self.received(frame, from: stream)
+                self.handleFrame(frame, from: stream)
             }
-            if stream.announce() { self.announced(stream) }
+            if stream.markIdentifiedOnce() { self.handleHello(on: stream) }
         } catch {
             switch error {
-            case .foreign: self.refuse(stream, "it is from another cluster")
-            case .badLength(let length): self.refuse(stream, "a frame is \(length) bytes long")
+            case .foreign: self.reject(stream, reason: "it is from another cluster")
+            case .badLength(let length): self.reject(stream, reason: "a frame is \(length) bytes long")
             }
         }
     }
 
-    /// The sender is known: it takes the place of its older streams, of which nothing is delivered
-    /// any more, not even what waits for its time.
-    private func announced(_ stream: InboundStream) {
+    /// Validates a stream's sender, and replaces that sender's older streams.
+    ///
+    /// Nothing more is delivered from those, not even their delayed frames.
+    private func handleHello(on stream: InboundStream) {
         guard let sender = stream.sender, Int(sender.index) < self.ports.count else {
-            return self.refuse(
+            return self.reject(
                 stream,
-                "its sender is none of the \(self.ports.count) nodes of this topology"
+                reason: "its sender is none of the \(self.ports.count) nodes of this topology"
             )
         }
         guard sender != self.selfID else {
-            return self.refuse(stream, "its sender uses this node's name")
+            return self.reject(stream, reason: "its sender uses this node's name")
         }
-        guard self.agree(with: stream) else { return }
+        guard self.negotiateFormats(with: stream) else { return }
         for other in self.incoming where other !== stream && other.sender == sender {
             self.close(other)
         }
-        self.changed(.heard(sender))
+        self.onConnectionEvent(.inboundConnected(sender))
     }
 
-    /// Answers a hello, or refuses its stream for its formats.
-    private func agree(with stream: InboundStream) -> Bool {
+    /// Replies to a hello, or rejects the stream and returns false if the formats are incompatible.
+    private func negotiateFormats(with stream: InboundStream) -> Bool {
         guard let formats = stream.formats else { return false }
-        let before = self.terms.own
-        if let reason = self.terms.admit(formats) {
-            self.refuse(stream, reason)
+        let before = self.negotiator.own
+        if let reason = self.negotiator.negotiate(with: formats) {
+            self.reject(stream, reason: reason)
             return false
         }
-        stream.write(FrameFormat.answer(self.terms.own))
-        if self.terms.own != before { self.greetAgain() }
+        stream.write(FrameFormat.helloResponse(self.negotiator.own))
+        if self.negotiator.own != before { self.restartHandshakes() }
         return true
     }
 
-    /// The node has begun to write a later format by itself.
-    func write(_ format: UInt16) {
-        if format > self.terms.own.written, self.terms.write(format) { self.greetAgain() }
+    /// Records that this node has begun to write a newer format.
+    func raiseWrittenFormat(to format: UInt16) {
+        if format > self.negotiator.own.written, self.negotiator.raiseWrittenFormat(to: format) { self.restartHandshakes() }
     }
 
-    /// Those that may not read what this node holds from now on get another hello.
-    private func greetAgain() {
+    /// Reconnects to the peers that may be unable to read this node's new format, to repeat the
+    /// handshake.
+    private func restartHandshakes() {
         for slot in self.outgoing.indices where self.format(with: NodeID(UInt16(slot))) == nil {
             self.outgoing[slot].connection?.abort()
         }
     }
 
-    private func received(_ frame: ReceivedFrame, from stream: InboundStream) {
+    private func handleFrame(_ frame: ReceivedFrame, from stream: InboundStream) {
         guard let sender = stream.sender, !stream.isClosed else { return }
         let now = self.now
-        // Between hosts a frame has taken its real time, and the link's comes on top.
-        let sentAt = self.loop.hostBook == nil ? frame.sentAt : now
+        // Between hosts, the emulated delay is added to the real transit time.
+        let sentAt = self.loop.hostDirectory == nil ? frame.sentAt : now
         guard sentAt <= now + Self.clockSlack else {
-            return self.refuse(stream, "a frame was sent in the future")
+            return self.reject(stream, reason: "a frame was sent in the future")
         }
         let slot = Int(sender.index)
         let size = frame.bytes.count
         let due =
             self.links[slot].isInstant
-            ? sentAt : self.links[slot].delivery(sentAt: sentAt, size: size)
+            ? sentAt : self.links[slot].deliveryTime(sentAt: sentAt, size: size)
         guard let at = due else {
             stream.hasDropped = true
             return
         }
         guard at > now else {
-            // The alarm may come later than this: what was held for its time goes first.
+            // The alarm may fire late, so deliver the overdue frames first to keep the order.
             if let next = self.delayed.nextAt, next <= now { self.deliverFrames(dueAt: now) }
             guard !stream.isClosed else { return }
             self.enteredAt = sentAt
-            self.deliver(frame.bytes, sender, now, stream)
+            self.decodeAndDeliver(frame.bytes, from: sender, now: now, stream: stream)
             return
         }
         guard self.delayed.bytes + size <= Self.delayedBytesMax else { return self.close(stream) }
         self.delayed.insert(.init(at: at, sentAt: sentAt, stream: stream, bytes: frame.bytes))
-        self.wake(at: at)
+        self.armAlarm(at: at)
     }
 
-    private func deliver(
+    private func decodeAndDeliver(
         _ bytes: [UInt8],
-        _ sender: NodeID,
-        _ now: Instant,
-        _ stream: InboundStream
+        from sender: NodeID,
+        now: Instant,
+        stream: InboundStream
     ) {
         let message: Message
         do throws(DecodingError) {
             message = try Message(decoding: bytes, in: 0..<bytes.count)
         } catch {
-            return self.refuse(stream, "a message cannot be decoded")
+            return self.reject(stream, reason: "a message cannot be decoded")
         }
-        if let fault = self.fault(message, sender) {
-            return self.refuse(stream, "a message \(fault.rawValue)")
+        if let fault = self.validate(message, sender) {
+            return self.reject(stream, reason: "a message \(fault.rawValue)")
         }
         self.deliver(message, sender, now)
     }
 
-    /// Nothing of the stream is delivered any more.
+    /// Closes a stream and stops delivering its frames.
     private func close(_ stream: InboundStream) {
         stream.isClosed = true
         stream.connection.abort()
     }
 
-    /// Closes a stream for what came on it, and says so: its sender dials again and again.
-    private func refuse(_ stream: InboundStream, _ reason: String) {
+    /// Closes a stream for invalid input, and logs each reason only once because the sender keeps
+    /// redialling.
+    private func reject(_ stream: InboundStream, reason: String) {
         self.close(stream)
         let sender = stream.sender.map { sender in
             let index = Int(sender.index)
             return index < self.names.count ? self.names[index] : "a node of number \(index)"
         }
         let text = "closed a stream from \(sender ?? "an unknown peer"): \(reason)"
-        if sender != nil { self.refusals = (self.refusals.count + 1, text) }
+        if sender != nil { self.rejections = (self.rejections.count + 1, text) }
         guard self.reported.count < Self.reportsMax, self.reported.insert(text).inserted else {
             return
         }
         self.report(text)
     }
 
-    private func wake(at instant: Instant) {
+    private func armAlarm(at instant: Instant) {
         guard let alarm = self.alarm else { return }
         if let deadline = alarm.deadline, deadline <= instant.nanoseconds { return }
         alarm.arm(at: instant.nanoseconds)
@@ -418,7 +422,7 @@ public final class PeerNetwork {
         guard self.delayed.nextAt != nil else { return }
         // Frames that became due meanwhile join this turn, which saves an alarm and a commit.
         self.deliverFrames(dueAt: self.now)
-        if let next = self.delayed.nextAt { self.wake(at: next) }
+        if let next = self.delayed.nextAt { self.armAlarm(at: next) }
     }
 
     /// Delivers waiting frames without touching the alarm, which is never set later than the first.
@@ -429,14 +433,15 @@ public final class PeerNetwork {
                 frame.stream.hasDropped = true
             } else {
                 self.enteredAt = frame.sentAt
-                self.deliver(frame.bytes, sender, now, frame.stream)
+                self.decodeAndDeliver(frame.bytes, from: sender, now: now, stream: frame.stream)
             }
         }
     }
 
-    // MARK: A disk that refuses
+    // MARK: Disk failures
 
-    /// Closes every stream and keeps away from peers: a node that cannot write promises nothing.
+    /// Closes all streams and accepts no new ones, because a node that cannot write must
+    /// acknowledge nothing.
     func suspend() {
         self.isSuspended = true
         for stream in self.incoming { self.close(stream) }
@@ -450,17 +455,18 @@ public final class PeerNetwork {
 
     // MARK: Faults
 
-    /// Changes what the link from `node` does, also to what is on its way; healing a cut starts its
-    /// stream anew.
+    /// Changes the settings of the link from `node`, including for frames in transit.
+    ///
+    /// Healing a cut restarts the stream if it has dropped frames.
     public func setLink(from node: NodeID, _ settings: LinkSettings) {
         let slot = Int(node.index)
         let former = self.links[slot].settings
         guard settings != former else { return }
         self.links[slot].change(to: settings, now: self.now)
-        self.delayed.retime(from: node) { frame in
-            self.links[slot].delivery(sentAt: frame.sentAt, size: frame.bytes.count)
+        self.delayed.reschedule(from: node) { frame in
+            self.links[slot].deliveryTime(sentAt: frame.sentAt, size: frame.bytes.count)
         }
-        if let next = self.delayed.nextAt { self.wake(at: next) }
+        if let next = self.delayed.nextAt { self.armAlarm(at: next) }
         guard former.isCut, !settings.isCut else { return }
         for stream in self.incoming where stream.sender == node && stream.hasDropped {
             self.close(stream)

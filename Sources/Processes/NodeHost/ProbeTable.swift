@@ -4,13 +4,13 @@ import NodeCore
 import Primitives
 import Topology
 
-/// Measurements of the way to another node that are under way.
+/// The link measurements that are in flight to other nodes.
 struct ProbeTable {
     struct Run {
         let reply: RouteReply<NodeAPI.Probe>
         let node: NodeID
         let count: Int
-        /// What the other node's arrivals are asked for by.
+        /// The run's number, under which the other node records its arrivals.
         var number: UInt64 = 0
         var roundTrips: [UInt64] = []
         var oneWays: [UInt64] = []
@@ -26,20 +26,20 @@ struct ProbeTable {
     static let probesMax = 1 << 10
 
     mutating func begin(_ run: Run) -> UInt64 {
-        let number = self.reserve()
+        let number = self.reserveRunNumber()
         self.runs[number] = run
         self.runs[number]?.number = number
         return number
     }
 
-    /// A number for a run whose end is not waited for here.
-    mutating func reserve() -> UInt64 {
+    /// Allocates a number for a run that this table does not track.
+    mutating func reserveRunNumber() -> UInt64 {
         defer { self.next += 1 }
         return self.next
     }
 
-    /// Takes one answer; returns the run when it was the last.
-    mutating func returned(_ id: UInt64, roundTrip: UInt64, oneWay: UInt64) -> Run? {
+    /// Records one reply, and returns the run if it is now complete.
+    mutating func recordReply(_ id: UInt64, roundTrip: UInt64, oneWay: UInt64) -> Run? {
         let run = id / UInt64(Self.probesMax)
         self.runs[run]?.roundTrips.append(roundTrip)
         self.runs[run]?.oneWays.append(oneWay)
@@ -64,7 +64,7 @@ extension NodeHost {
     {
         let other = try self.otherNode(named: request.to)
         let count = min(max(request.count ?? 5, 1), ProbeTable.probesMax - 1)
-        let patience = UInt64(min(max(request.timeoutMs ?? 1_000, 10), 30_000))
+        let timeout = UInt64(min(max(request.timeoutMs ?? 1_000, 10), 30_000))
         let run = self.probes.begin(.init(reply: reply, node: other.id, count: count))
         for number in 0..<count {
             let id = run * UInt64(ProbeTable.probesMax) + UInt64(number)
@@ -73,24 +73,24 @@ extension NodeHost {
                 [unowned self] in self.submit(.probe(other.id, id: id))
             }
         }
-        let end = (patience + UInt64(count) * Self.probePauseMilliseconds) * 1_000_000
+        let end = (timeout + UInt64(count) * Self.probePauseMilliseconds) * 1_000_000
         self.loop.timer(afterNanoseconds: end) { [unowned self] in
-            if let run = self.probes.end(run) { self.answer(run) }
+            if let run = self.probes.end(run) { self.sendProbeResult(run) }
         }
     }
 
-    func probeReturned(_ id: UInt64, roundTrip: Nanoseconds, oneWay: Nanoseconds) {
-        let run = self.probes.returned(id, roundTrip: roundTrip, oneWay: oneWay)
-        if let run { self.answer(run) }
+    func handleProbeReply(_ id: UInt64, roundTrip: Nanoseconds, oneWay: Nanoseconds) {
+        let run = self.probes.recordReply(id, roundTrip: roundTrip, oneWay: oneWay)
+        if let run { self.sendProbeResult(run) }
     }
 
-    private func answer(_ run: ProbeTable.Run) {
+    private func sendProbeResult(_ run: ProbeTable.Run) {
         let probe = NodeAPI.Probe {
             ($0.to, $0.run) = (self.name(of: run.node), run.number)
             ($0.sent, $0.lost) = (run.count, run.count - run.roundTrips.count)
             $0.roundTripsUs = run.roundTrips.map { $0 / 1_000 }
             $0.oneWayUs = run.oneWays.map { $0 / 1_000 }
-            $0.distanceUs = self.network.distance(to: run.node).map { $0 / 1_000 }
+            $0.distanceUs = self.network.roundTripTime(to: run.node).map { $0 / 1_000 }
         }
         run.reply.send(probe)
     }

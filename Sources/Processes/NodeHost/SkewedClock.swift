@@ -3,7 +3,7 @@ import Glibc
 public import Primitives
 public import Topology
 
-/// A wall clock that a fault may set off and let drift.
+/// A wall clock to which a fault can add an offset and a drift.
 public struct SkewedClock: Sendable {
     public private(set) var settings: ClockSettings
     /// Monotonic time from which the drift counts.
@@ -16,11 +16,12 @@ public struct SkewedClock: Sendable {
         self.since = monotonic
     }
 
-    /// What the machine's clock shows when that of a loop with this origin stands at zero.
-    static func exactZero(origin: UInt64) -> UInt64 { self.switchedOnAt &- origin }
+    /// Returns the machine's unskewed wall time at which the clock of a loop with this origin reads
+    /// zero.
+    static func wallTimeAtZero(origin: UInt64) -> UInt64 { self.bootTime &- origin }
 
-    private static var switchedOnAt: UInt64 {
-        // A process may be put aside between two readings, and then tries again.
+    private static var bootTime: UInt64 {
+        // Retry if the process was preempted between the readings.
         for _ in 0..<10 {
             let before = readClock(CLOCK_MONOTONIC)
             let real = readClock(CLOCK_REALTIME)
@@ -31,13 +32,14 @@ public struct SkewedClock: Sendable {
 
     private static let precision: Nanoseconds = .milliseconds(1)
 
-    /// The same, if it is no longer what it was: the machine has slept, or its clock was set.
-    static func exactZero(origin: UInt64, movedFrom former: UInt64) -> UInt64? {
-        let zero = self.exactZero(origin: origin)
+    /// Returns the wall time at zero only if it has changed, because the machine slept or its clock
+    /// was set.
+    static func wallTimeAtZero(origin: UInt64, movedFrom former: UInt64) -> UInt64? {
+        let zero = self.wallTimeAtZero(origin: origin)
         return Int64(bitPattern: zero &- former).magnitude > self.precision ? zero : nil
     }
 
-    /// Stays between 1970 and 2262, whatever the settings are.
+    /// Returns the skewed time, clamped to the years 1970 to 2262.
     public func now(_ monotonic: UInt64) -> WallTime {
         let real = readClock(CLOCK_REALTIME)
         let start = self.since == 0 ? monotonic : self.since

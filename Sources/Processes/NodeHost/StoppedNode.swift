@@ -7,12 +7,12 @@ import Primitives
 import RocksStore
 public import Topology
 
-/// Looks into the data directory of a node that does not run.
+/// Inspects and compacts the data directory of a node that is not running.
 public enum StoppedNode {
-    /// What the data were last served under; nil when they do not say.
-    public static func charter(in directory: String) -> Charter? {
+    /// Returns the membership stored with the data, or nil if there is none.
+    public static func membership(in directory: String) -> ClusterMembership? {
         guard let identity = try? StoreIdentity.read(from: directory) else { return nil }
-        return Charter(text: identity.charter)
+        return ClusterMembership(text: identity.membership)
     }
 
     /// Compacts an unencrypted store; returns its size in bytes before and after, or nil if the
@@ -45,18 +45,18 @@ public enum StoppedNode {
         let keys = keysFile == nil ? nil : try NodeKeys.read(keysFile, "--storage-keys")
         do throws(StoreError) {
             guard let identity = try StoreIdentity.read(from: directory),
-                let charter = Charter(text: identity.charter),
-                let id = charter.id(ofNode: identity.node)
+                let membership = ClusterMembership(text: identity.membership),
+                let id = membership.id(ofNode: identity.node)
             else { throw .corrupt("\(directory) has no membership in its identity file") }
             var disk = try NodeDisk(directory, identity, create: false, isSynced: false, keys: keys)
             defer { disk.close() }
             let settings = NodeSettings(
                 id: NodeID(UInt16(id)),
                 incarnation: identity.incarnation,
-                layout: charter.layout,
-                replicationFactor: charter.replicationFactor,
+                layout: membership.layout,
+                replicationFactor: membership.replicationFactor,
                 partitionsPerTable: 1,
-                stampsAreHybrid: true,
+                usesHybridClock: true,
                 seed: 1
             )
             let node = try Node(settings: settings, storage: disk.storage, now: .zero)

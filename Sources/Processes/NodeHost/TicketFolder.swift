@@ -54,12 +54,12 @@ public final class TicketFolder {
             (self.hasWarned, ticket.isRunning) = (true, true)
             return true
         }
-        let ahead = self.names(waiting.prefix).count { Self.isRunning($0) || $0 < waiting.name }
+        let ahead = self.liveTickets(withPrefix: waiting.prefix).count { Self.isRunning($0) || $0 < waiting.name }
         guard ahead < limit else { return false }
         var running = waiting
         running.isRunning = true
         guard rename(self.file(waiting.name), self.file(running.name)) == 0 else { return false }
-        guard self.names(waiting.prefix).count(where: Self.isRunning) <= limit else {
+        guard self.liveTickets(withPrefix: waiting.prefix).count(where: Self.isRunning) <= limit else {
             rename(self.file(running.name), self.file(waiting.name))
             return false
         }
@@ -85,7 +85,7 @@ public final class TicketFolder {
     func remove(_ ticket: Ticket) { unlink(self.file(ticket.name)) }
 
     /// Returns the live tickets of one function, and removes its expired ones.
-    private func names(_ prefix: String) -> [String] {
+    private func liveTickets(withPrefix prefix: String) -> [String] {
         directoryEntries(self.path).filter { name in
             var status = stat()
             guard name.hasPrefix(prefix), lstat(self.file(name), &status) == 0 else { return false }

@@ -4,11 +4,11 @@ import NodeCore
 import Primitives
 import Throttling
 
-/// What the node has counted, in numbered pages that are kept until the supervisor has them.
+/// A node's usage counts, in numbered pages that are kept until the supervisor acknowledges them.
 ///
-/// So an answer that is lost loses nothing, and one that comes twice is known by its number.
+/// A lost response therefore loses no counts, and a duplicate is recognized by its number.
 struct UsagePages {
-    /// While so many wait, counting goes on in the next one.
+    /// The most unacknowledged pages; further counts accumulate in the next page.
     private static let keptMax = 8
 
     private var kept: [(number: UInt64, text: [UInt8])] = []
@@ -17,7 +17,7 @@ struct UsagePages {
     var hasRoom: Bool { self.kept.count < Self.keptMax }
 
     /// Serializes a `NodeAPI.Usage` directly, because it is large and is sent every second.
-    func response(boot: UInt64, catalogVersion: UInt64, backfills: [BackfillShare]) -> [UInt8] {
+    func response(boot: UInt64, catalogVersion: UInt64, backfills: [IndexBackfillFraction]) -> [UInt8] {
         var writer = JSONWriter()
         writer.beginObject()
         writer.member("boot", boot)
@@ -28,7 +28,7 @@ struct UsagePages {
             writer.member("millionths", share.millionths)
         }
         writer.array("pages", self.kept) { writer, page in
-            writer.separate()
+            writer.appendCommaIfNeeded()
             writer.verbatim(page.text)
         }
         writer.endObject()
@@ -51,28 +51,28 @@ struct UsagePages {
         writer.member("number", self.lastNumber)
         writer.member("hasGap", usage.hasGap || requests.hasGap)
         writer.member("userErrors", requests.userErrors)
-        writer.objects("cells", usage.cells) { $0.members(of: $1, regionName) }
+        writer.objects("cells", usage.cells) { $0.writeMembers(of: $1, regionName) }
         let rows = requests.rows.compactMap { row in
             (row.partition.map(tableName) ?? row.table).map { (table: $0, row: row) }
         }
-        writer.objects("requests", rows) { $0.members(of: $1.row, table: $1.table) }
-        writer.objects("rankings", usage.rankings) { $0.members(of: $1) }
+        writer.objects("requests", rows) { $0.writeMembers(of: $1.row, table: $1.table) }
+        writer.objects("rankings", usage.rankings) { $0.writeMembers(of: $1) }
         writer.endObject()
         self.kept.append((self.lastNumber, writer.bytes))
     }
 }
 
 extension JSONWriter {
-    fileprivate mutating func members(of cell: UsageCell, _ regionName: (RegionID) -> String) {
+    fileprivate mutating func writeMembers(of cell: UsageCell, _ regionName: (RegionID) -> String) {
         self.member("table", cell.table)
         if let index = cell.index { self.member("index", index) }
-        if let place = cell.place { self.member("partition", place) }
-        self.tally("reads", cell.reads)
-        self.tally("writes", cell.writes)
-        self.tally("replicated", cell.replicated)
-        self.tally("records", cell.records)
-        self.tally("recordBytes", cell.recordBytes)
-        self.count("expired", cell.expired)
+        if let position = cell.ordinal { self.member("partition", position) }
+        self.writeTally("reads", cell.reads)
+        self.writeTally("writes", cell.writes)
+        self.writeTally("replicated", cell.replicated)
+        self.writeTally("records", cell.records)
+        self.writeTally("recordBytes", cell.recordBytes)
+        self.writeIfNonzero("expired", cell.expired)
         self.objects("throttles", cell.throttles) { writer, throttles in
             writer.member("use", throttles.use.rawValue)
             writer.member("cause", throttles.cause.rawValue)
@@ -81,23 +81,23 @@ extension JSONWriter {
         self.objects("arrivals", cell.arrivals) { writer, arrivals in
             writer.member("source", regionName(arrivals.source))
             writer.member("bytes", arrivals.bytes)
-            writer.durations("lags", arrivals.lags)
+            writer.writeDurations("lags", arrivals.lags)
         }
     }
 
-    fileprivate mutating func members(of row: RequestLedger.Row, table: String) {
+    fileprivate mutating func writeMembers(of row: RequestLedger.Row, table: String) {
         self.member("table", table)
         self.member("operation", row.kind.operation)
         if let verb = row.kind.verb { self.member("verb", verb) }
-        self.durations("latencies", row.latencies)
-        self.tally("items", row.items)
-        self.count("throttled", row.throttled)
-        self.count("failedConditions", row.failedConditions)
-        self.count("systemErrors", row.systemErrors)
-        self.count("conflicts", row.conflicts)
+        self.writeDurations("latencies", row.latencies)
+        self.writeTally("items", row.items)
+        self.writeIfNonzero("throttled", row.throttled)
+        self.writeIfNonzero("failedConditions", row.failedConditions)
+        self.writeIfNonzero("systemErrors", row.systemErrors)
+        self.writeIfNonzero("conflicts", row.conflicts)
     }
 
-    fileprivate mutating func members(of list: KeyRanking) {
+    fileprivate mutating func writeMembers(of list: KeyRanking) {
         self.member("table", list.table)
         if let index = list.index { self.member("index", index) }
         self.member("rule", list.rule.rawValue)
@@ -107,29 +107,29 @@ extension JSONWriter {
         self.member("othersMax", list.ranking.othersMax)
         self.objects("keys", list.keys) { writer, key in
             writer.member("key", key.text)
-            if let place = key.place { writer.member("partition", place) }
-            writer.count("reads", key.counter.reads)
-            writer.count("writes", key.counter.writes)
-            writer.count("error", key.counter.error)
+            if let position = key.ordinal { writer.member("partition", position) }
+            writer.writeIfNonzero("reads", key.counter.reads)
+            writer.writeIfNonzero("writes", key.counter.writes)
+            writer.writeIfNonzero("error", key.counter.error)
         }
     }
 
-    private mutating func count(_ name: StaticString, _ count: UInt64) {
+    private mutating func writeIfNonzero(_ name: StaticString, _ count: UInt64) {
         if count > 0 { self.member(name, count) }
     }
 
-    /// `[count, sum, least, greatest]`.
-    private mutating func tally(_ name: StaticString, _ tally: UsageTally) {
+    /// Writes a tally as `[count, sum, min, max]`.
+    private mutating func writeTally(_ name: StaticString, _ tally: UsageTally) {
         guard tally.count > 0 else { return }
         self.array(name, [tally.count, tally.sum, tally.min, tally.max]) { $0.integer($1) }
     }
 
     /// A tally of nanoseconds, and `[bucket, count]` of each bucket that is not empty.
-    private mutating func durations(_ name: StaticString, _ values: Histogram) {
+    private mutating func writeDurations(_ name: StaticString, _ values: Histogram) {
         guard !values.isEmpty else { return }
         self.beginObject(name)
         self.array("tally", [values.count, values.sum, values.min, values.max]) { $0.integer($1) }
-        self.array("buckets", values.filled) { writer, filled in
+        self.array("buckets", values.nonEmptyBuckets) { writer, filled in
             writer.beginArray()
             writer.integer(filled.bucket)
             writer.integer(filled.count)

@@ -7,13 +7,13 @@ import HTTP
 import History
 import JSON
 
-/// Where a gateway records, and what the history's first line says.
+/// The path and header fields of a gateway's history file.
 public struct HistorySettings: Sendable {
     public var file: String
-    /// What all parts of the recording say.
+    /// The ID that all files of the recording share.
     public var recording: String?
     public var topology: String
-    /// By rank, as stamps name them.
+    /// The region names, indexed by the rank that timestamps use.
     public var regions: [String]
 
     public init(
@@ -29,35 +29,35 @@ public struct HistorySettings: Sendable {
     }
 }
 
-/// Writes down every operation on items that clients send: when it was asked, and what became of
-/// it.
+/// Records the invocation and outcome of every item operation that clients send.
 ///
-/// A write is named by the attribute `w` that it sets, or else by its number in the history; then
-/// the stamp that it got tells later whose version is read. A write that certainly never took
-/// effect fails; one whose answer was lost, or is a server's error, stays open for ever. A node's
-/// answer counts although the client has gone meanwhile: it is known.
+/// A write is named by the attribute `w` that it sets. Otherwise it is named by its operation ID,
+/// and later reads are matched to it by its timestamp.
+///
+/// A write that certainly had no effect fails. One that gets a server error, or whose response is
+/// lost, stays indeterminate. A node's response is recorded even if the client has disconnected.
 public final class HistoryRecorder: TrafficRecorder {
     private let loop: EventLoop
     private let file: AppendFile
-    private let schemas: TableSchemas
-    private let answers = AnswerReader()
+    private let schemas: KeySchemaCache
+    private let responses = ResponseOutcomeReader()
     private let ranks: [String: RegionRank]
     private var names: HistoryNames
     private var writer: HistoryWriter
     private var unnamed: UnnamedWrites
     private var nextID: UInt64
-    /// Names since `names` was last emptied.
+    /// The number of events since `names` was last reset.
     private var namedCount = 0
     /// Tables that were deleted and not made again.
-    private var deleted: Set<Place> = []
-    private var hasNotedReuse = false
+    private var deleted: Set<RegionalTable> = []
+    private var hasWarnedOfReuse = false
 
-    /// Events name a few things each; nothing refers back to a name once it is written.
+    /// The number of events after which `names` is reset; written lines never refer back to it.
     private static let namedMax = 4_096
-    /// Deleted tables that are remembered.
+    /// The most deleted tables to remember.
     private static let deletedMax = 10_000
 
-    private struct Place: Hashable {
+    private struct RegionalTable: Hashable {
         var table: String
         var region: String
     }
@@ -65,10 +65,10 @@ public final class HistoryRecorder: TrafficRecorder {
     public init(_ settings: HistorySettings, on loop: EventLoop) throws(LoopError) {
         self.loop = loop
         self.file = try AppendFile(settings.file, emptied: false)
-        let former = try FormerHistory(self.file, regions: settings.regions)
+        let former = try RecoveredHistoryTail(self.file, regions: settings.regions)
         self.nextID = former.lastID + 1
         self.unnamed = former.unnamed
-        self.schemas = TableSchemas(on: loop)
+        self.schemas = KeySchemaCache(on: loop)
         self.names = HistoryNames(regions: settings.regions)
         self.ranks = Dictionary(
             uniqueKeysWithValues: settings.regions.enumerated().map { ($1, RegionRank($0)) }
@@ -85,12 +85,12 @@ public final class HistoryRecorder: TrafficRecorder {
             let text = "history recording stopped; requests are still served: \($0.description)\n"
             _ = Array(text.utf8).withUnsafeBytes { write(2, $0.baseAddress, $0.count) }
         }
-        // A file that goes on has its header.
-        if self.file.isEmpty { self.pass() } else { _ = self.writer.take() }
+        // An existing file already has its header.
+        if self.file.isEmpty { self.moveLinesToFile() } else { _ = self.writer.takeBytes() }
         self.file.flush()
     }
 
-    /// Hands the lines of a turn to the kernel; called before anything else of the turn leaves.
+    /// Passes a turn's lines to the kernel, before the turn's other output is sent.
     public func flush() { self.file.flush() }
 
     public func close() { self.file.close() }
@@ -104,42 +104,43 @@ public final class HistoryRecorder: TrafficRecorder {
 
     // MARK: Requests
 
-    public func admit(_ request: ArrivedRequest) {
-        guard self.file.failure == nil, let asked = request.operation else {
-            return request.proceed()
+    public func recordRequest(_ request: RecordableRequest) {
+        guard self.file.failure == nil, let source = request.operation else {
+            return request.forward()
         }
-        if let birth = RecordedBirth.load(asked, in: request.regionName) {
-            return request.proceed(as: self.begin([birth], in: request.regionName))
+        if let creation = RecordedTableCreation.fromRestoreOrImport(source, in: request.regionName) {
+            return request.forward(recordedAs: self.beginTableCreations([creation], in: request.regionName))
         }
         guard
             let operation = try? OperationDecoder.decode(
-                target: asked.target,
-                body: asked.body,
-                in: asked.bytes
+                target: source.target,
+                body: source.body,
+                in: source.bytes
             )
-        else { return request.proceed() }
-        let api = asked.bytes[asked.target].split(separator: UInt8(ascii: ".")).last ?? []
-        self.admit(request, operation, api: String(decoding: api, as: UTF8.self))
+        else { return request.forward() }
+        let api = source.bytes[source.target].split(separator: UInt8(ascii: ".")).last ?? []
+        self.resolveSchemasAndRecord(request, operation, api: String(decoding: api, as: UTF8.self))
     }
 
-    /// Records a request's operations and passes it on, at once or when its tables' keys are known.
+    /// Records a request's operations and forwards it, once its tables' key schemas are known.
     ///
-    /// With `isFresh` a node has just told of these keys; of `absent` tables, that there are none.
-    private func admit(
-        _ request: ArrivedRequest,
+    /// `isFresh` means that a schema was just fetched. `absent` lists the tables known not to
+    /// exist.
+    private func resolveSchemasAndRecord(
+        _ request: RecordableRequest,
         _ operation: Operation,
         api: String,
         isFresh: Bool = false,
         absent: [String] = []
     ) {
-        guard self.file.failure == nil, request.isOpen else { return request.proceed() }
+        guard self.file.failure == nil, request.isOpen else { return request.forward() }
         let region = request.regionName
         switch operation {
-        case .table(.create(let request)): self.schemas.forget(request.table, in: region)
-        case .table(.delete(let table)): self.schemas.forget(table, in: region)
+        case .table(.create(let request)): self.schemas.invalidate(request.table, in: region)
+        case .table(.delete(let table)): self.schemas.invalidate(table, in: region)
         case .table(.update(let request)):
             for changed in [region] + request.replicas.map(\.region) {
-                self.schemas.forget(request.table, in: changed)
+                self.schemas.invalidate(request.table, in: changed)
             }
         default: break
         }
@@ -147,35 +148,35 @@ public final class HistoryRecorder: TrafficRecorder {
         let index = RecordedPage.target(of: operation)?.index
         let unknown = tables.first { table in
             if absent.contains(table) { return false }
-            guard let keys = self.schemas.keys(table, region) else { return true }
-            // It may have been made since.
+            guard let keys = self.schemas.keys(of: table, in: region) else { return true }
+            // The index may have been created after the schema was cached.
             return !isFresh && index.map { keys.keys(ofIndex: $0) == nil } ?? false
         }
         guard let unknown else {
-            return request.proceed(as: self.begin(operation, api: api, request))
+            return request.forward(recordedAs: self.recordInvocations(operation, api: api, request))
         }
-        self.schemas.find(unknown, region, request.nodePorts) { finding in
+        self.schemas.fetch(unknown, in: region, from: request.nodePorts) { finding in
             switch finding {
-            case .known: self.admit(request, operation, api: api, isFresh: true, absent: absent)
+            case .known: self.resolveSchemasAndRecord(request, operation, api: api, isFresh: true, absent: absent)
             case .absent where operation.isStatementBatch:
-                // Its other statements are carried out all the same.
-                self.admit(request, operation, api: api, isFresh: true, absent: absent + [unknown])
+                // The batch's other statements still execute.
+                self.resolveSchemasAndRecord(request, operation, api: api, isFresh: true, absent: absent + [unknown])
             case .absent:
-                self.noteFailure(request, unknown, "ResourceNotFoundException")
-                request.proceed()
+                self.recordSchemaFailure(of: request, table: unknown, error: "ResourceNotFoundException")
+                request.forward()
             case .unreachable:
-                self.noteFailure(request, unknown, "ServiceUnavailableException")
-                request.refuse("No node of \(region) returned the key schema of \(unknown).")
+                self.recordSchemaFailure(of: request, table: unknown, error: "ServiceUnavailableException")
+                request.rejectAsUnavailable("No node of \(region) returned the key schema of \(unknown).")
             }
         }
     }
 
-    /// Records that somebody asked in vain for a table whose keys nobody tells: as a read, which
-    /// says nothing of any item.
-    private func noteFailure(
-        _ request: ArrivedRequest,
-        _ table: String,
-        _ error: String
+    /// Records a request whose table's key schema is unavailable as a failed read, which constrains
+    /// no item.
+    private func recordSchemaFailure(
+        of request: RecordableRequest,
+        table: String,
+        error: String
     ) {
         guard let rank = self.ranks[request.regionName] else { return }
         let id = self.nextID
@@ -193,36 +194,36 @@ public final class HistoryRecorder: TrafficRecorder {
                 )
             )
         )
-        self.fail(id, error)
+        self.recordFailure(of: id, error: error)
     }
 
-    private func begin(
+    private func recordInvocations(
         _ operation: Operation,
         api: String,
-        _ request: ArrivedRequest
+        _ request: RecordableRequest
     ) -> RecordedRequest? {
         let region = request.regionName
         guard let rank = self.ranks[region] else { return nil }
         let firstID = self.nextID
-        if let record = self.beginOfTable(operation, region) { return record }
-        // Unique, also among the clients of a gateway that has died.
+        if let record = self.beginTableOperation(operation, in: region) { return record }
+        // This number is unique even across gateway restarts.
         let number = request.connection ?? UInt32(truncatingIfNeeded: firstID)
         request.connection = number
         let now = self.loop.now
         if let (table, _) = RecordedPage.target(of: operation) {
-            guard let keys = self.schemas.keys(table, region),
+            guard let keys = self.schemas.keys(of: table, in: region),
                 let page = RecordedPage(operation, keys)
             else { return nil }
             self.nextID += 1
             self.append(
-                .ask(page.request(firstID, client: number, region: rank, &self.names, time: now))
+                .pageRequest(page.request(firstID, client: number, region: rank, &self.names, time: now))
             )
             let record = RecordedRequest(self, [], firstID, region)
             record.page = page
             return record
         }
         let operations = RecordedOperation.all(in: operation) {
-            self.schemas.keys($0, region)?.schema
+            self.schemas.keys(of: $0, in: region)?.schema
         }
         guard !operations.isEmpty else { return nil }
         let isTransaction = operation.form == .transaction
@@ -233,7 +234,7 @@ public final class HistoryRecorder: TrafficRecorder {
                 region: rank,
                 operation: operation.kind,
                 key: self.names.key(operation.key, table: operation.table),
-                write: self.ownName(of: operation, self.nextID),
+                write: self.writeName(of: operation, self.nextID),
                 isConsistent: operation.isConsistent,
                 transaction: isTransaction ? firstID : nil,
                 time: now
@@ -252,8 +253,9 @@ public final class HistoryRecorder: TrafficRecorder {
         return RecordedRequest(self, operations, firstID, region, operation.form)
     }
 
-    /// A request that makes or deletes tables; nil for any other.
-    private func beginOfTable(_ operation: Operation, _ region: String) -> RecordedRequest? {
+    /// Starts the record of a request that creates, deletes or disassociates a table; nil for any
+    /// other.
+    private func beginTableOperation(_ operation: Operation, in region: String) -> RecordedRequest? {
         if case .table(.delete(let table)) = operation {
             let request = RecordedRequest(self, [], self.nextID, region)
             request.deletion = table
@@ -264,93 +266,93 @@ public final class HistoryRecorder: TrafficRecorder {
             request.disassociation = (update.table, self.loop.now)
             return request
         }
-        let births = RecordedBirth.all(in: operation, of: region)
-        return births.isEmpty ? nil : self.begin(births, in: region)
+        let creations = RecordedTableCreation.all(in: operation, of: region)
+        return creations.isEmpty ? nil : self.beginTableCreations(creations, in: region)
     }
 
-    private func begin(_ births: [RecordedBirth], in region: String) -> RecordedRequest {
+    private func beginTableCreations(_ creations: [RecordedTableCreation], in region: String) -> RecordedRequest {
         let request = RecordedRequest(self, [], self.nextID, region)
-        // Where a table was deleted, all that comes now is of the next one, also when the answer
-        // that it was made is lost.
-        request.births = births.filter { birth in
-            let place = Place(table: birth.table, region: birth.region)
-            guard birth.origin == nil, self.deleted.remove(place) != nil else { return true }
-            self.record(birth)
+        // After a deletion, all further operations belong to the next table of that name, even if
+        // the response to its creation is lost.
+        request.creations = creations.filter { creation in
+            let location = RegionalTable(table: creation.table, region: creation.region)
+            guard creation.origin == nil, self.deleted.remove(location) != nil else { return true }
+            self.record(creation)
             return false
         }
         return request
     }
 
-    // MARK: Answers
+    // MARK: Responses
 
-    /// A node has answered.
-    func answered(_ request: RecordedRequest, _ response: HTTPResponse, _ bytes: [UInt8]) {
+    /// Records the outcomes in a node's response.
+    func recordResponse(to request: RecordedRequest, _ response: HTTPResponse, bytes: [UInt8]) {
         if let page = request.page {
             return self.record(page, request.firstID, response, bytes)
         }
         if response.status == 200 || response.status >= 500 { self.recordDisassociation(request) }
         if response.status == 200 {
-            for birth in request.births { self.record(birth) }
-            if let table = request.deletion { self.noteDeletion(of: table, in: request.region) }
+            for creation in request.creations { self.record(creation) }
+            if let table = request.deletion { self.rememberDeletion(of: table, in: request.region) }
         } else if response.status >= 500 {
-            self.recordReplicas(request.births)
+            self.recordReplicas(request.creations)
         }
-        let outcomes = self.answers.outcomes(
+        let outcomes = self.responses.outcomes(
             of: request.operations,
             request.form,
             response,
             bytes
-        ) { self.schemas.keys($0, request.region)?.schema }
+        ) { self.schemas.keys(of: $0, in: request.region)?.schema }
         for (offset, outcome) in outcomes.enumerated() {
             let operation = request.operations[offset]
             let id = request.firstID + UInt64(offset)
-            if operation.write == nil, operation.kind.isWrite, let stamp = outcome.stamp {
-                self.unnamed.insert(stamp, table: operation.table, key: operation.key, id)
+            if operation.write == nil, operation.kind.isWrite, let timestamp = outcome.timestamp {
+                self.unnamed.insert(timestamp, table: operation.table, key: operation.key, id)
             }
             self.record(outcome, of: operation, id)
-            if outcome.keepsOldName { self.noteReuse(of: operation) }
+            if outcome.keepsOldName { self.warnOfReusedName(of: operation) }
         }
     }
 
-    /// No node was asked.
-    func refused(_ request: RecordedRequest, _ error: String) {
-        self.end(request, writesAs: .refused, error)
+    /// Records that no node received the request.
+    func recordRejection(of request: RecordedRequest, error: String) {
+        self.endWithoutResponse(request, writesAs: .rejected, error)
     }
 
-    /// The client is given no answer, whatever a node says.
-    func silenced(_ request: RecordedRequest) {
+    /// Records that the client gets no response, whatever a node returns.
+    func recordWithheldResponse(of request: RecordedRequest) {
         guard request.isNumbered else { return }
-        self.append(.unheard(Departure(id: request.firstID, time: self.loop.now)))
+        self.append(.responseDropped(AbandonedOperation(id: request.firstID, time: self.loop.now)))
     }
 
     /// The client has disconnected, and its request may still execute.
-    func left(_ request: RecordedRequest) {
+    func recordDisconnect(of request: RecordedRequest) {
         guard request.isNumbered else { return }
-        self.append(.left(Departure(id: request.firstID, time: self.loop.now)))
+        self.append(.abandoned(AbandonedOperation(id: request.firstID, time: self.loop.now)))
     }
 
-    /// A node was asked, and its answer is lost.
-    func lost(_ request: RecordedRequest, _ error: String) {
-        self.recordReplicas(request.births)
+    /// Records that the request was sent to a node, but the response was lost.
+    func recordLostResponse(of request: RecordedRequest, error: String) {
+        self.recordReplicas(request.creations)
         self.recordDisassociation(request)
-        self.end(request, writesAs: .unknown, error)
+        self.endWithoutResponse(request, writesAs: .unknown, error)
     }
 
-    /// Without an answer a read has failed, whatever has become of writes.
-    private func end(
+    /// Records the request's reads as failed, and its writes with `verdict`.
+    private func endWithoutResponse(
         _ request: RecordedRequest,
         writesAs verdict: RecordedOutcome.Verdict,
         _ error: String
     ) {
-        if request.page != nil { return self.fail(request.firstID, error) }
+        if request.page != nil { return self.recordFailure(of: request.firstID, error: error) }
         for (id, operation) in zip(request.firstID..., request.operations) {
-            let verdict = operation.kind.isWrite ? verdict : .refused
+            let verdict = operation.kind.isWrite ? verdict : .rejected
             self.record(RecordedOutcome(verdict: verdict, error: error), of: operation, id)
         }
     }
 
-    private func fail(_ id: UInt64, _ error: String) {
-        self.append(.fail(Refusal(id: id, error: self.names.text(error), time: self.loop.now)))
+    private func recordFailure(of id: UInt64, error: String) {
+        self.append(.fail(FailedOperation(id: id, error: self.names.text(error), time: self.loop.now)))
     }
 
     private func record(
@@ -360,11 +362,11 @@ public final class HistoryRecorder: TrafficRecorder {
         _ bytes: [UInt8]
     ) {
         guard response.status == 200 else {
-            return self.fail(id, self.answers.refusal(response, bytes).error)
+            return self.recordFailure(of: id, error: self.responses.errorOutcome(of: response, bytes: bytes).error)
         }
         guard let body = try? JSONValue(parsing: bytes, in: response.body),
             let (rows, last) = page.rows(body)
-        else { return self.fail(id, "rows without their keys") }
+        else { return self.recordFailure(of: id, error: "rows without their keys") }
         for row in rows {
             self.append(
                 .row(
@@ -372,7 +374,7 @@ public final class HistoryRecorder: TrafficRecorder {
                         id: id,
                         key: self.names.key(row.key, table: page.table),
                         write: row.write.map { .write(self.names.write($0)) } ?? .unknown,
-                        place: row.place.map { self.names.text($0) }
+                        indexKey: row.indexKey.map { self.names.text($0) }
                     )
                 )
             )
@@ -386,38 +388,39 @@ public final class HistoryRecorder: TrafficRecorder {
         let now = self.loop.now
         switch outcome.verdict {
         case .done:
-            let name = self.ownName(of: operation, id)
+            let name = self.writeName(of: operation, id)
             let completion = Completion(
                 id: id,
                 write: name.map { .write($0) } ?? self.observed(outcome.version, operation),
                 previous: self.observed(outcome.previous, operation),
-                stamp: outcome.stamp,
+                timestamp: outcome.timestamp,
                 time: now
             )
             self.append(.ok(completion))
-        case .refused:
-            let refusal = Refusal(
+        case .rejected:
+            let rejection = FailedOperation(
                 id: id,
                 error: self.names.text(outcome.error),
                 previous: self.observed(outcome.previous, operation),
                 time: now
             )
-            self.append(.fail(refusal))
+            self.append(.fail(rejection))
         case .unknown:
-            self.append(.info(Doubt(id: id, error: self.names.text(outcome.error), time: now)))
+            self.append(.info(IndeterminateOperation(id: id, error: self.names.text(outcome.error), time: now)))
         }
     }
 
-    private func noteDeletion(of table: String, in region: String) {
+    private func rememberDeletion(of table: String, in region: String) {
         if self.deleted.count >= Self.deletedMax { self.deleted.removeAll() }
-        self.deleted.insert(Place(table: table, region: region))
+        self.deleted.insert(RegionalTable(table: table, region: region))
     }
 
-    /// Records the replicas among tables of which nobody knows whether they were made.
+    /// Records the replicas among table creations whose outcome is unknown.
     ///
-    /// A replica that was not made holds no item that could be taken for another table's.
-    private func recordReplicas(_ births: [RecordedBirth]) {
-        for birth in births where birth.origin != nil { self.record(birth) }
+    /// This is safe: a replica that was not created holds no item that could be attributed to
+    /// another table.
+    private func recordReplicas(_ creations: [RecordedTableCreation]) {
+        for creation in creations where creation.origin != nil { self.record(creation) }
     }
 
     private func recordDisassociation(_ request: RecordedRequest) {
@@ -426,20 +429,20 @@ public final class HistoryRecorder: TrafficRecorder {
         self.append(.disassociate(.init(self.names.table(table), in: region, time: time)))
     }
 
-    private func record(_ birth: RecordedBirth) {
-        guard let region = self.ranks[birth.region] else { return }
-        // Who asks there for another table of this name is refused.
-        self.deleted.remove(Place(table: birth.table, region: birth.region))
-        // A node that did not know yet may have told of a former table since this was asked.
-        self.schemas.forget(birth.table, in: birth.region)
+    private func record(_ creation: RecordedTableCreation) {
+        guard let region = self.ranks[creation.region] else { return }
+        // The name is taken again, so a later CreateTable in that region is rejected.
+        self.deleted.remove(RegionalTable(table: creation.table, region: creation.region))
+        // Since the request began, a lagging node may have returned the previous table's schema.
+        self.schemas.invalidate(creation.table, in: creation.region)
         self.append(
             .table(
-                TableBirth(
-                    self.names.table(birth.table),
+                TableCreationEvent(
+                    self.names.table(creation.table),
                     in: region,
-                    from: birth.origin.flatMap { self.ranks[$0] },
-                    isLoaded: birth.isLoaded,
-                    isStrong: birth.isStrong,
+                    from: creation.origin.flatMap { self.ranks[$0] },
+                    isLoaded: creation.isLoaded,
+                    isStrong: creation.isStrong,
                     time: self.loop.now
                 )
             )
@@ -448,8 +451,8 @@ public final class HistoryRecorder: TrafficRecorder {
 
     // MARK: Names
 
-    /// Nil for a read.
-    private func ownName(of operation: RecordedOperation, _ id: UInt64) -> WriteName? {
+    /// Returns a write's name, or nil for a read.
+    private func writeName(of operation: RecordedOperation, _ id: UInt64) -> WriteName? {
         guard operation.kind.isWrite else { return nil }
         return self.names.write(operation.write ?? UnnamedWrites.name(id))
     }
@@ -457,13 +460,14 @@ public final class HistoryRecorder: TrafficRecorder {
     private func observed(
         _ version: RecordedOutcome.Version,
         _ operation: RecordedOperation
-    ) -> Observed {
+    ) -> ObservedValue {
         switch version {
-        case .untold: return .unknown
+        case .unreported: return .unknown
         case .absent: return .nothing
-        case .item(let write, let stamp):
-            // The stamp first: a write that set no `w` has left an earlier one's.
-            let id = stamp.flatMap {
+        case .item(let write, let timestamp):
+            // Match by timestamp first: a write that sets no `w` leaves an earlier write's in
+            // place.
+            let id = timestamp.flatMap {
                 self.unnamed.id($0, table: operation.table, key: operation.key)
             }
             if let id {
@@ -473,25 +477,25 @@ public final class HistoryRecorder: TrafficRecorder {
         }
     }
 
-    /// Names are only good when each is given once.
-    private func noteReuse(of operation: RecordedOperation) {
-        guard !self.hasNotedReuse else { return }
-        self.hasNotedReuse = true
+    /// Warns once that an update kept `w`, because the checker needs unique write names.
+    private func warnOfReusedName(of operation: RecordedOperation) {
+        guard !self.hasWarnedOfReuse else { return }
+        self.hasWarnedOfReuse = true
         let text =
             "an update of \(operation.table)/\(operation.key) left the attribute w unchanged: "
             + "set a unique w on every write, or the checker cannot tell the writes apart"
-        self.append(.note(Remark(self.names.text(text), time: self.loop.now)))
+        self.append(.note(HistoryNote(self.names.text(text), time: self.loop.now)))
     }
 
     // MARK: Lines
 
-    /// A line for people: a fault, its healing, anything.
-    public func remark(_ kind: String, _ text: String, at time: UInt64?) -> Bool {
-        let remark = Remark(self.names.text(text), time: time ?? self.loop.now)
+    /// Adds a human-readable fault, heal or note line to the history.
+    public func annotate(kind: String, text: String, at time: UInt64?) -> Bool {
+        let annotation = HistoryNote(self.names.text(text), time: time ?? self.loop.now)
         switch kind {
-        case "fault": self.append(.fault(remark))
-        case "heal": self.append(.heal(remark))
-        case "note": self.append(.note(remark))
+        case "fault": self.append(.fault(annotation))
+        case "heal": self.append(.heal(annotation))
+        case "note": self.append(.note(annotation))
         default: return false
         }
         return true
@@ -499,7 +503,7 @@ public final class HistoryRecorder: TrafficRecorder {
 
     private func append(_ event: HistoryEvent) {
         self.writer.append(event, self.names)
-        self.pass()
+        self.moveLinesToFile()
         self.namedCount += 1
         if self.namedCount == Self.namedMax {
             self.namedCount = 0
@@ -507,19 +511,19 @@ public final class HistoryRecorder: TrafficRecorder {
         }
     }
 
-    private func pass() {
-        let lines = self.writer.take()
+    private func moveLinesToFile() {
+        let lines = self.writer.takeBytes()
         self.file.append { $0.append(contentsOf: lines) }
     }
 }
 
 extension Operation {
-    fileprivate var form: RecordedForm {
+    fileprivate var form: RecordedRequestKind {
         switch self {
         case .batchGetItem, .batchWriteItem: .batch
         case .transactGetItems, .transactWriteItems: .transaction
         case .statement: .statements
-        case .write, .getItem, .query, .scan, .table, .stream, .load, .answered, .searchVectors:
+        case .write, .getItem, .query, .scan, .table, .stream, .load, .immediate, .searchVectors:
             .single
         }
     }

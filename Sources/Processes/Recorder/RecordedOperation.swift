@@ -3,7 +3,7 @@ public import DynamoAPI
 import History
 import JSON
 
-/// What a write demanded of the item, as far as a checker can judge it.
+/// A write's condition, in a form that a checker can evaluate if possible.
 public enum RecordedCondition: Equatable, Sendable {
     /// `attribute_exists` or `attribute_not_exists` of a key attribute.
     case exists(Bool)
@@ -12,7 +12,7 @@ public enum RecordedCondition: Equatable, Sendable {
     case text(String)
 }
 
-/// An operation on one item, as a history tells it.
+/// An operation on one item, as a history records it.
 struct RecordedOperation: Equatable {
     var kind: OperationKind
     var table: String
@@ -22,31 +22,31 @@ struct RecordedOperation: Equatable {
     var write: String?
     var condition: RecordedCondition?
     var isConsistent = false
-    /// A read that may show nothing of an item that is there.
+    /// Whether a projection may make an existing item look absent.
     var isPartial = false
-    /// The place of a statement among others of its request.
+    /// The statement's position in its request.
     var slot = 0
-    var call = RecordedCall()
+    var call = RecordedWriteDetails()
 
     /// The attribute by which workloads name their writes.
     static let writeAttribute = Array("w".utf8)
 
-    /// The name that a write gives itself, if a header can carry it back, as nodes see it.
-    static func name(_ bytes: [UInt8]) -> String? {
+    /// Returns a value of `w` as a write name, if a node can return it in a header.
+    static func writeName(_ bytes: [UInt8]) -> String? {
         guard (1...256).contains(bytes.count), bytes.allSatisfy({ $0 > 0x20 && $0 < 0x7F }) else {
             return nil
         }
         return String(decoding: bytes, as: UTF8.self)
     }
 
-    /// The same of an item in JSON.
-    static func name(ofItem item: JSONValue) -> String? {
-        item["w"]?["S"]?.string.flatMap { self.name(Array($0.utf8)) }
+    /// Returns the write name of an item in JSON.
+    static func writeName(ofItem item: JSONValue) -> String? {
+        item["w"]?["S"]?.string.flatMap { self.writeName(Array($0.utf8)) }
     }
 }
 
 extension RecordedOperation {
-    /// The tables of whose items an operation tells; none for all other operations.
+    /// Returns the tables whose items a recorded operation accesses, or none for other operations.
     static func tables(of operation: Operation) -> [String] {
         switch operation {
         case .write(let write): [write.table]
@@ -58,19 +58,18 @@ extension RecordedOperation {
         case .query(let request): [request.table]
         case .scan(let request): [request.table]
         case .statement(let request): request.tables
-        case .table, .stream, .load, .answered, .searchVectors: []
+        case .table, .stream, .load, .immediate, .searchVectors: []
         }
     }
 
-    /// The operations on single items of a request; those with a key that the node will refuse are
-    /// left out.
+    /// Returns a request's single-item operations, except those whose key a node will reject.
     static func all(
         in operation: Operation,
         _ schema: @escaping (_ table: String) -> KeySchema?
     ) -> [RecordedOperation] {
-        let maker = OperationMaker(schema: schema)
+        let maker = RecordedOperationBuilder(schema: schema)
         switch operation {
-        case .write(let write): return [maker.part(write)].compactMap { $0 }
+        case .write(let write): return [maker.operation(for: write)].compactMap { $0 }
         case .getItem(let request):
             var made = maker.make(.get, request.table, request.key)
             made?.isConsistent = request.consistentRead
@@ -92,19 +91,19 @@ extension RecordedOperation {
                     }
                 }
             }
-        case .transactGetItems(let request): return maker.all(request.gets.map(maker.part))
-        case .transactWriteItems(let request): return maker.all(request.actions.map(maker.part))
+        case .transactGetItems(let request): return maker.allOrNone(request.gets.map(maker.operation))
+        case .transactWriteItems(let request): return maker.allOrNone(request.actions.map(maker.operation))
         case .statement(let request): return self.all(in: request, schema)
-        case .query, .scan, .table, .stream, .load, .answered, .searchVectors: return []
+        case .query, .scan, .table, .stream, .load, .immediate, .searchVectors: return []
         }
     }
 }
 
-/// Tells what requests ask of single items.
-private struct OperationMaker {
+/// Builds the single-item operations of a request.
+private struct RecordedOperationBuilder {
     let schema: (_ table: String) -> KeySchema?
 
-    /// Nil when the node will refuse the key.
+    /// Builds one operation, or returns nil if a node will reject its key.
     func make(
         _ kind: OperationKind,
         _ table: String,
@@ -119,7 +118,7 @@ private struct OperationMaker {
         var made = RecordedOperation(kind: kind, table: table, key: key.text(schema))
         if kind == .put {
             made.write = item[RecordedOperation.writeAttribute]?.string
-                .flatMap(RecordedOperation.name)
+                .flatMap(RecordedOperation.writeName)
             made.call.setItem(item)
         }
         if let update = update.map({ ExpressionText($0, bindings) }) {
@@ -135,22 +134,22 @@ private struct OperationMaker {
 
     // MARK: Transactions
 
-    /// The parts of a transaction by position; none when the node will refuse one of the keys, for
-    /// then nothing of it happens.
-    func all(_ parts: [RecordedOperation?]) -> [RecordedOperation] {
+    /// Returns a transaction's parts in order, or none if a key is invalid, because then nothing
+    /// executes.
+    func allOrNone(_ parts: [RecordedOperation?]) -> [RecordedOperation] {
         let made = parts.compactMap { $0 }
         return made.count == parts.count ? made : []
     }
 
-    func part(_ get: TransactGet) -> RecordedOperation? {
+    func operation(for get: TransactGet) -> RecordedOperation? {
         var made = self.make(.get, get.table, get.key)
         made?.isConsistent = true
         made?.isPartial = get.projection != nil
         return made
     }
 
-    /// A check is a read that is as consistent as the writes beside it.
-    func part(_ write: ItemWrite) -> RecordedOperation? {
+    /// Builds a write's operation; a condition check becomes a strongly consistent read.
+    func operation(for write: ItemWrite) -> RecordedOperation? {
         var update: [UInt8]?
         let kind: OperationKind
         switch write.action {
@@ -163,9 +162,9 @@ private struct OperationMaker {
             kind,
             write.table,
             write.key,
-            condition: write.terms.condition,
+            condition: write.options.condition,
             update: update,
-            write.terms.bindings
+            write.options.bindings
         )
         made?.isConsistent = kind == .get
         made?.call.setLegacy(write)
@@ -173,11 +172,11 @@ private struct OperationMaker {
     }
 }
 
-/// An expression as words and signs, to find the few forms in it that a history understands.
+/// A tokenized expression, for matching the few forms that a history understands.
 public struct ExpressionText {
     private let text: [UInt8]
     let bindings: ExpressionBindings
-    /// Names, placeholders and keywords whole; every other sign alone; no blanks.
+    /// The names, placeholders, keywords and single-character symbols, without whitespace.
     let tokens: [ArraySlice<UInt8>]
 
     public init(_ text: [UInt8], _ bindings: ExpressionBindings) {
@@ -207,38 +206,38 @@ public struct ExpressionText {
         }
     }
 
-    /// The form that a checker can judge, or the text as it is.
+    /// Returns the condition in a form that a checker can evaluate, or else as text.
     public func condition(_ schema: KeySchema) -> RecordedCondition {
-        if self.tokens.count == 4, self.isSign(1, "("), self.isSign(3, ")"),
-            schema.isKey(self.name(2))
+        if self.tokens.count == 4, self.isSymbol(1, "("), self.isSymbol(3, ")"),
+            schema.isKey(self.attributeName(at: 2))
         {
             if self.tokens[0].elementsEqual("attribute_exists".utf8) { return .exists(true) }
             if self.tokens[0].elementsEqual("attribute_not_exists".utf8) { return .exists(false) }
         }
-        if self.tokens.count == 3, self.isSign(1, "="),
-            self.name(0) == RecordedOperation.writeAttribute, let id = self.writeName(2)
+        if self.tokens.count == 3, self.isSymbol(1, "="),
+            self.attributeName(at: 0) == RecordedOperation.writeAttribute, let id = self.writeName(2)
         {
             return .previous(id)
         }
         return .text(String(decoding: self.text, as: UTF8.self))
     }
 
-    /// What an update expression assigns to `w`: the string in `SET …, w = :id, …`.
+    /// The string that an update expression assigns to `w`, as in `SET …, w = :id, …`.
     public var assignedWrite: String? {
-        for index in self.tokens.indices.dropFirst() where self.isSign(index, "=") {
-            guard self.name(index - 1) == RecordedOperation.writeAttribute,
-                index >= 2, self.isSign(index - 2, ",") || self.isKeyword(index - 2),
+        for index in self.tokens.indices.dropFirst() where self.isSymbol(index, "=") {
+            guard self.attributeName(at: index - 1) == RecordedOperation.writeAttribute,
+                index >= 2, self.isSymbol(index - 2, ",") || self.isKeyword(index - 2),
                 index + 1 < self.tokens.count, let id = self.writeName(index + 1)
             else { continue }
             let end = index + 2
-            if end == self.tokens.count || self.isSign(end, ",") || self.isKeyword(end) {
+            if end == self.tokens.count || self.isSymbol(end, ",") || self.isKeyword(end) {
                 return id
             }
         }
         return nil
     }
 
-    private func isSign(_ index: Int, _ sign: Unicode.Scalar) -> Bool {
+    private func isSymbol(_ index: Int, _ sign: Unicode.Scalar) -> Bool {
         self.tokens[index].count == 1 && self.tokens[index].first == UInt8(ascii: sign)
     }
 
@@ -248,7 +247,7 @@ public struct ExpressionText {
     }
 
     /// The attribute that a token names.
-    private func name(_ index: Int) -> [UInt8] {
+    private func attributeName(at index: Int) -> [UInt8] {
         let token = self.tokens[index]
         guard token.first == UInt8(ascii: "#") else { return Array(token) }
         return self.bindings.names?.first { $0.placeholder.elementsEqual(token) }?.name ?? []
@@ -261,6 +260,6 @@ public struct ExpressionText {
             let bound = self.bindings.values?.first(where: { $0.placeholder.elementsEqual(token) }),
             case .string(let bytes) = bound.value
         else { return nil }
-        return RecordedOperation.name(bytes)
+        return RecordedOperation.writeName(bytes)
     }
 }

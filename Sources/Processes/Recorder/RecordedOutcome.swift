@@ -5,73 +5,73 @@ import History
 import JSON
 import RequestFaults
 
-/// What became of one operation, as far as a response tells it.
+/// The outcome of one operation, as far as its response reveals it.
 struct RecordedOutcome: Equatable {
     enum Verdict: Equatable {
         case done
-        /// Certainly without effect, now and later.
-        case refused
-        /// Perhaps done, perhaps still to be done.
+        /// The operation has had no effect and never will.
+        case rejected
+        /// The operation may have taken effect, or may still do so.
         case unknown
     }
 
-    /// The version of an item that an answer names.
+    /// The version of an item that a response reports.
     enum Version: Equatable {
-        /// The answer says nothing of it.
-        case untold
+        /// The response does not report the version.
+        case unreported
         /// There is no item.
         case absent
-        /// An item with this attribute `w` and stamp.
-        case item(write: String?, HistoryStamp?)
+        /// An item with this attribute `w` and timestamp.
+        case item(write: String?, HistoryTimestamp?)
     }
 
     var verdict: Verdict
-    /// The error's name; empty for what was done.
+    /// The error's name, which is empty on success.
     var error = ""
-    /// What was read.
-    var version = Version.untold
-    /// What was replaced, or what a condition saw.
-    var previous = Version.untold
-    var stamp: HistoryStamp?
-    /// An update that set no name, of an item that has one.
+    /// The version that was read.
+    var version = Version.unreported
+    /// The version that was replaced, or that a condition saw.
+    var previous = Version.unreported
+    var timestamp: HistoryTimestamp?
+    /// Whether an update set no `w` on an item that already has one.
     var keepsOldName = false
 }
 
-/// How many operations a request is for.
-enum RecordedForm {
+/// How a request groups its operations.
+enum RecordedRequestKind {
     case single, batch
     /// All of them happen, or none.
     case transaction
     case statements
 }
 
-/// Reads nodes' responses.
-struct AnswerReader {
-    /// By this a batch of writes ends although other parts of it were applied.
-    private static let refusalOfAPart = "ItemCollectionSizeLimitExceededException"
+/// Derives operations' outcomes from nodes' responses.
+struct ResponseOutcomeReader {
+    /// The error that fails a batch write even though some of its writes were applied.
+    private static let partialBatchError = "ItemCollectionSizeLimitExceededException"
 
-    /// What became of a request's operations, in their order.
+    /// Returns the outcomes of a request's operations, in order.
     func outcomes(
         of operations: [RecordedOperation],
-        _ form: RecordedForm,
+        _ form: RecordedRequestKind,
         _ response: HTTPResponse,
         _ bytes: [UInt8],
         _ schema: (_ table: String) -> KeySchema?
     ) -> [RecordedOutcome] {
-        let transaction = form == .transaction ? TransactionAnswer(response, bytes) : nil
+        let transaction = form == .transaction ? TransactionOutcomeReader(response, bytes) : nil
         guard response.status == 200 else {
-            let refusal = self.refusal(response, bytes)
-            if let cancelled = transaction?.cancellation(of: operations, refusal.error) {
+            let rejection = self.errorOutcome(of: response, bytes: bytes)
+            if let cancelled = transaction?.cancellation(of: operations, rejection.error) {
                 return cancelled
             }
             return operations.map { operation in
-                var outcome = refusal
-                // Answers to statements tell nothing of what a condition saw.
-                if form == .statements { outcome.previous = .untold }
+                var outcome = rejection
+                // Responses to statements do not report the version that a condition saw.
+                if form == .statements { outcome.previous = .unreported }
                 if operation.kind == .get {
-                    // A read has no effect that could still come.
-                    outcome.verdict = .refused
-                } else if form == .batch, outcome.error == Self.refusalOfAPart {
+                    // A failed read cannot take effect later.
+                    outcome.verdict = .rejected
+                } else if form == .batch, outcome.error == Self.partialBatchError {
                     outcome.verdict = .unknown
                 }
                 return outcome
@@ -85,11 +85,11 @@ struct AnswerReader {
             return operations.map { _ in RecordedOutcome(verdict: .unknown, error: "no JSON") }
         }
         if form == .statements {
-            let answer = StatementAnswer(body)
-            return operations.map { answer.outcome(of: $0) }
+            let reply = StatementOutcomeReader(body)
+            return operations.map { reply.outcome(of: $0) }
         }
-        let answer = BatchAnswer(body, schema)
-        return operations.map { answer.outcome(of: $0) }
+        let reply = BatchOutcomeReader(body, schema)
+        return operations.map { reply.outcome(of: $0) }
     }
 
     private func outcome(
@@ -97,78 +97,78 @@ struct AnswerReader {
         _ response: HTTPResponse,
         _ bytes: [UInt8]
     ) -> RecordedOutcome {
-        let told = VersionEntry(response, bytes)
+        let versions = VersionHeaderEntry(response, bytes)
         var outcome = RecordedOutcome(verdict: .done)
-        outcome.stamp = Self.stamp(told.stamp)
+        outcome.timestamp = Self.timestamp(versions.timestamp)
         switch operation.kind {
         case .put, .update:
-            outcome.previous = told.former
-            outcome.keepsOldName = operation.write == nil && !told.write.isEmpty
-        case .delete: outcome.previous = told.former
+            outcome.previous = versions.previousVersion
+            outcome.keepsOldName = operation.write == nil && !versions.write.isEmpty
+        case .delete: outcome.previous = versions.previousVersion
         case .get:
-            // A tombstone has a stamp too, so that only the body tells that nothing is there.
-            let body = told.write.isEmpty ? try? JSONValue(parsing: bytes, in: response.body) : nil
+            // A tombstone has a timestamp too, so only the body shows that the item is absent.
+            let body = versions.write.isEmpty ? try? JSONValue(parsing: bytes, in: response.body) : nil
             let isAbsent = body.map { $0["Item"] == nil } ?? false
-            outcome.version = told.current(isShown: !isAbsent, isPartial: false)
+            outcome.version = versions.currentVersion(isShown: !isAbsent, isPartial: false)
         }
         return outcome
     }
 
-    /// What a response other than 200 says.
-    func refusal(_ response: HTTPResponse, _ bytes: [UInt8]) -> RecordedOutcome {
+    /// Returns the outcome of a response other than 200.
+    func errorOutcome(of response: HTTPResponse, bytes: [UInt8]) -> RecordedOutcome {
         let body = try? JSONValue(parsing: bytes, in: response.body)
         let name = body?.errorName ?? "status \(response.status)"
         let isCertain = (400..<500).contains(response.status)
-        var outcome = RecordedOutcome(verdict: isCertain ? .refused : .unknown, error: name)
-        // Only a condition looks at the item.
-        if name == Refusal.conditionFailed {
-            outcome.previous = VersionEntry(response, bytes).former
+        var outcome = RecordedOutcome(verdict: isCertain ? .rejected : .unknown, error: name)
+        // Among errors, only a failed condition has read the item.
+        if name == FailedOperation.conditionFailed {
+            outcome.previous = VersionHeaderEntry(response, bytes).previousVersion
         }
         return outcome
     }
 
     // MARK: Versions
 
-    /// Batches come without headers: an item must name its write itself.
+    /// Returns an item's version from its `w`, because batch responses have no version headers.
     static func version(ofItem item: JSONValue) -> RecordedOutcome.Version {
-        .item(write: RecordedOperation.name(ofItem: item), nil)
+        .item(write: RecordedOperation.writeName(ofItem: item), nil)
     }
 
     /// Reads `time.rank`.
-    static func stamp(_ text: [UInt8]) -> HistoryStamp? {
+    static func timestamp(_ text: [UInt8]) -> HistoryTimestamp? {
         guard let dot = text.firstIndex(of: UInt8(ascii: ".")),
             let time = UInt64(String(decoding: text[..<dot], as: UTF8.self)),
             let rank = RegionRank(String(decoding: text[(dot + 1)...], as: UTF8.self))
         else { return nil }
-        return HistoryStamp(time, rank)
+        return HistoryTimestamp(time, rank)
     }
 }
 
-/// The answer to a batch: what was read, and what was left undone.
-private struct BatchAnswer {
-    private struct Place: Hashable {
+/// Reads the returned items and unprocessed keys in a batch response.
+private struct BatchOutcomeReader {
+    private struct ItemID: Hashable {
         var table: String
         var key: String
     }
 
-    private var read: [Place: RecordedOutcome.Version] = [:]
-    /// Tables of which items came without their keys, as a projection has it.
+    private var read: [ItemID: RecordedOutcome.Version] = [:]
+    /// The tables whose items a projection returned without their keys.
     private var keyless: Set<String> = []
-    private var undone: Set<Place> = []
+    private var unprocessed: Set<ItemID> = []
 
     init(_ body: JSONValue, _ schema: (_ table: String) -> KeySchema?) {
-        func place(_ table: String, _ item: JSONValue?) -> Place? {
+        func id(_ table: String, _ item: JSONValue?) -> ItemID? {
             // Responses repeat the ARN by which the request named a table.
             let table = RequestSummary.tableName(table)
             guard let item, let schema = schema(table),
                 let key = try? ItemKey(schema, from: ItemJSON.read(item.serialized()))
             else { return nil }
-            return Place(table: table, key: key.text(schema))
+            return ItemID(table: table, key: key.text(schema))
         }
         for table in body["Responses"]?.members ?? [] {
             for item in table.value.array ?? [] {
-                if let place = place(table.name, item) {
-                    self.read[place] = AnswerReader.version(ofItem: item)
+                if let id = id(table.name, item) {
+                    self.read[id] = ResponseOutcomeReader.version(ofItem: item)
                 } else {
                     self.keyless.insert(RequestSummary.tableName(table.name))
                 }
@@ -176,43 +176,43 @@ private struct BatchAnswer {
         }
         for table in body["UnprocessedKeys"]?.members ?? [] {
             for key in table.value["Keys"]?.array ?? [] {
-                if let place = place(table.name, key) { self.undone.insert(place) }
+                if let id = id(table.name, key) { self.unprocessed.insert(id) }
             }
         }
         for table in body["UnprocessedItems"]?.members ?? [] {
             for write in table.value.array ?? [] {
                 let item = write["PutRequest"]?["Item"] ?? write["DeleteRequest"]?["Key"]
-                if let place = place(table.name, item) { self.undone.insert(place) }
+                if let id = id(table.name, item) { self.unprocessed.insert(id) }
             }
         }
     }
 
     func outcome(of operation: RecordedOperation) -> RecordedOutcome {
-        let place = Place(table: operation.table, key: operation.key)
-        if self.undone.contains(place) {
-            return RecordedOutcome(verdict: .refused, error: "Unprocessed")
+        let id = ItemID(table: operation.table, key: operation.key)
+        if self.unprocessed.contains(id) {
+            return RecordedOutcome(verdict: .rejected, error: "Unprocessed")
         }
         var outcome = RecordedOutcome(verdict: .done)
         if operation.kind == .get {
             let isHidden = self.keyless.contains(operation.table)
-            outcome.version = self.read[place] ?? (isHidden ? .untold : .absent)
+            outcome.version = self.read[id] ?? (isHidden ? .unreported : .absent)
         }
         return outcome
     }
 }
 
-extension VersionEntry {
-    /// The item that a write replaced or a condition saw; without a stamp there was none.
-    var former: RecordedOutcome.Version {
-        guard !self.previousStamp.isEmpty else { return .absent }
-        return .item(write: Self.text(self.previousWrite), AnswerReader.stamp(self.previousStamp))
+extension VersionHeaderEntry {
+    /// The version that a write replaced or a condition saw; no timestamp means no item.
+    var previousVersion: RecordedOutcome.Version {
+        guard !self.previousTimestamp.isEmpty else { return .absent }
+        return .item(write: Self.text(self.previousWrite), ResponseOutcomeReader.timestamp(self.previousTimestamp))
     }
 
-    /// The item that was read; a tombstone has a stamp, too.
-    func current(isShown: Bool, isPartial: Bool) -> RecordedOutcome.Version {
+    /// Returns the version that was read; a tombstone has a timestamp too.
+    func currentVersion(isShown: Bool, isPartial: Bool) -> RecordedOutcome.Version {
         let isThere = isShown || !self.write.isEmpty
-        guard isThere else { return isPartial && !self.stamp.isEmpty ? .untold : .absent }
-        return .item(write: Self.text(self.write), AnswerReader.stamp(self.stamp))
+        guard isThere else { return isPartial && !self.timestamp.isEmpty ? .unreported : .absent }
+        return .item(write: Self.text(self.write), ResponseOutcomeReader.timestamp(self.timestamp))
     }
 
     private static func text(_ write: [UInt8]) -> String? {

@@ -3,11 +3,11 @@ import DynamoAPI
 import History
 import JSON
 
-/// A request for a page of a query or scan, as a history tells it.
+/// A request for one page of a query or scan, as a history records it.
 struct RecordedPage {
     let table: String
     private let index: String?
-    /// The key attributes of what is read.
+    /// The key attributes of the table or index that is read.
     private let keys: [KeyAttribute]
     private let schema: KeySchema
     private var range: IndexRange?
@@ -27,7 +27,7 @@ struct RecordedPage {
         }
     }
 
-    /// Nil for what is no such request, and for one that a node will refuse.
+    /// Returns nil unless the operation is a query or scan with a valid index and key condition.
     init?(_ operation: Operation, _ keys: TableKeys) {
         guard let target = Self.target(of: operation),
             let own = target.index.map(keys.keys(ofIndex:)) ?? IndexKeys(keys.schema)
@@ -84,8 +84,8 @@ struct RecordedPage {
         event.isConsistent = self.isConsistent
         event.isPartial = self.hasFilter
         event.limit = self.limit.map { UInt64($0) }
-        event.segment = self.segment.map { ScanPart(UInt64($0.index), of: UInt64($0.total)) }
-        event.after = self.after.flatMap { self.place(of: $0) }.map { names.text($0) }
+        event.segment = self.segment.map { HistoryScanSegment(UInt64($0.index), of: UInt64($0.total)) }
+        event.after = self.after.flatMap { self.cursorText(of: $0) }.map { names.text($0) }
         return event
     }
 
@@ -111,11 +111,11 @@ struct RecordedPage {
         }
     }
 
-    /// The rows of an answer, and where it says that more may follow.
+    /// Returns a response's rows and its `LastEvaluatedKey`.
     ///
-    /// Nil when items come without their keys, as a projection or a mere count has it.
-    func rows(_ answer: JSONValue) -> (rows: [Row], last: String?)? {
-        guard let items = answer["Items"]?.array else { return nil }
+    /// Returns nil if the items lack their keys, as with a projection or a count.
+    func rows(_ response: JSONValue) -> (rows: [Row], last: String?)? {
+        guard let items = response["Items"]?.array else { return nil }
         var rows: [Row] = []
         rows.reserveCapacity(items.count)
         for json in items {
@@ -123,21 +123,21 @@ struct RecordedPage {
             guard let item = Self.item(json, names),
                 let key = try? ItemKey(self.schema, from: item).text(self.schema)
             else { return nil }
-            let write = RecordedOperation.name(ofItem: json)
-            let place = self.index == nil ? nil : Self.text(item, self.keys)
-            guard self.index == nil || place != nil else { return nil }
-            rows.append(Row(key: key, write: write, place: place))
+            let write = RecordedOperation.writeName(ofItem: json)
+            let indexKey = self.index == nil ? nil : Self.text(item, self.keys)
+            guard self.index == nil || indexKey != nil else { return nil }
+            rows.append(Row(key: key, write: write, indexKey: indexKey))
         }
-        guard let last = answer["LastEvaluatedKey"] else { return (rows, nil) }
+        guard let last = response["LastEvaluatedKey"] else { return (rows, nil) }
         let names = last.members?.map { Array($0.name.utf8) } ?? []
         let attributes = (self.schema.attributes + self.keys).filter { names.contains($0.name) }
-        return (rows, Self.item(last, attributes).flatMap { self.place(of: $0) })
+        return (rows, Self.item(last, attributes).flatMap { self.cursorText(of: $0) })
     }
 
     struct Row {
         var key: String
         var write: String?
-        var place: String?
+        var indexKey: String?
     }
 
     // MARK: Keys
@@ -165,8 +165,8 @@ struct RecordedPage {
         return ItemKey.text(values)
     }
 
-    /// Where a page begins or ends.
-    private func place(of key: Item) -> String? {
+    /// Formats the key at which a page begins or ends.
+    private func cursorText(of key: Item) -> String? {
         Self.text(key, self.schema.attributes + (self.index == nil ? [] : self.keys))
     }
 }

@@ -1,19 +1,19 @@
 import Gateway
 import HTTP
 
-/// What was recorded of a client's request that is under way.
+/// The history record of a client request in flight.
 final class RecordedRequest: RequestRecord {
     private let recorder: HistoryRecorder
     let operations: [RecordedOperation]
     /// The number of the first operation; the others follow.
     let firstID: UInt64
     let region: String
-    let form: RecordedForm
+    let form: RecordedRequestKind
     /// A page of a query or scan, in place of operations.
     var page: RecordedPage?
-    /// Tables that regions get by it, likewise.
-    var births: [RecordedBirth] = []
-    /// The table that is deleted by it.
+    /// The tables and replicas that the request creates.
+    var creations: [RecordedTableCreation] = []
+    /// The table that the request deletes.
     var deletion: String?
     /// The table whose local replica it disassociates, and when the request arrived.
     var disassociation: (table: String, time: UInt64)?
@@ -23,7 +23,7 @@ final class RecordedRequest: RequestRecord {
         _ operations: [RecordedOperation],
         _ firstID: UInt64,
         _ region: String,
-        _ form: RecordedForm = .single
+        _ form: RecordedRequestKind = .single
     ) {
         self.recorder = recorder
         self.operations = operations
@@ -32,18 +32,18 @@ final class RecordedRequest: RequestRecord {
         self.form = form
     }
 
-    /// Requests on tables have no number of their own.
+    /// Whether the request has an operation ID; table operations do not.
     var isNumbered: Bool { !self.operations.isEmpty || self.page != nil }
 
-    func answered(_ response: HTTPResponse, _ bytes: [UInt8]) {
-        self.recorder.answered(self, response, bytes)
+    func recordResponse(_ response: HTTPResponse, bytes: [UInt8]) {
+        self.recorder.recordResponse(to: self, response, bytes: bytes)
     }
 
-    func refused(_ reason: String) { self.recorder.refused(self, reason) }
+    func recordRejection(_ reason: String) { self.recorder.recordRejection(of: self, error: reason) }
 
-    func lost(_ reason: String) { self.recorder.lost(self, reason) }
+    func recordLostResponse(_ reason: String) { self.recorder.recordLostResponse(of: self, error: reason) }
 
-    func silenced() { self.recorder.silenced(self) }
+    func recordWithheldResponse() { self.recorder.recordWithheldResponse(of: self) }
 
-    func left() { self.recorder.left(self) }
+    func recordDisconnect() { self.recorder.recordDisconnect(of: self) }
 }

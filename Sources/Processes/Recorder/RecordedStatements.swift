@@ -4,10 +4,10 @@ import History
 import JSON
 import PartiQL
 
-/// Statements on single items, as a history tells them.
+/// Converts single-item PartiQL statements to history operations.
 ///
-/// Their answers carry no stamps, as those of batches. So an UPDATE that does not set `w` is left
-/// out: to whoever looks at names the item stays what it was.
+/// Like batch responses, their responses carry no timestamps. An UPDATE that does not set `w` is
+/// therefore omitted: judged by write names, the item is unchanged.
 extension RecordedOperation {
     static func all(
         in operation: StatementOperation,
@@ -16,7 +16,7 @@ extension RecordedOperation {
         let members: [(Statement, isConsistent: Bool)?] =
             switch operation {
             case .point(let point):
-                [(try? point.inFull()).map { ($0.statement, $0.consistentRead) }]
+                [(try? point.fullyParsed()).map { ($0.statement, $0.consistentRead) }]
             case .one(let request): [(request.statement, request.consistentRead)]
             case .batch(let batch):
                 batch.members.map { member in member.statement.map { ($0, member.consistentRead) } }
@@ -33,7 +33,8 @@ extension RecordedOperation {
         }
     }
 
-    /// Nil for what the node will refuse, and for what is not about one item.
+    /// Returns nil for a statement that a node will reject, or that does not address exactly one
+    /// item.
     private init?(_ statement: Statement, _ schema: KeySchema) {
         let item: Item?
         switch statement {
@@ -41,15 +42,15 @@ extension RecordedOperation {
             guard selection.source.index == nil, selection.list == nil,
                 let plan = try? ReadPlan(selection, keys: schema, isIndex: false)
             else { return nil }
-            item = plan.item(keys: schema)?.key(schema)
+            item = plan.singleItemBranch(keys: schema)?.key(schema)
             self.init(kind: .get, table: statement.table, key: "")
         case .insert(let insertion):
             item = insertion.item
             self.init(kind: .put, table: statement.table, key: "")
-            self.write = insertion.item[Self.writeAttribute]?.string.flatMap(Self.name)
+            self.write = insertion.item[Self.writeAttribute]?.string.flatMap(Self.writeName)
             self.condition = .exists(false)
             self.call.setItem(insertion.item)
-            self.call.condition = RecordedCall.bounded(
+            self.call.condition = RecordedWriteDetails.truncated(
                 Array("attribute_not_exists(".utf8) + schema.partitionKey.name + ")".utf8
             )
         case .update(let change), .delete(let change):
@@ -77,7 +78,7 @@ extension RecordedOperation {
 }
 
 extension ExpressionText {
-    fileprivate init(_ clause: Clause) { self.init(clause.text, ExpressionBindings(of: clause)) }
+    fileprivate init(_ clause: TranslatedClause) { self.init(clause.text, ExpressionBindings(of: clause)) }
 }
 
 extension Operation {
@@ -85,8 +86,8 @@ extension Operation {
     var isStatementBatch: Bool { if case .statement(.batch) = self { true } else { false } }
 }
 
-/// What the answer to statements tells of each.
-struct StatementAnswer {
+/// Reads each statement's outcome from a response.
+struct StatementOutcomeReader {
     private let slots: [JSONValue]
     private let items: [JSONValue]
     private let isBatch: Bool
@@ -102,13 +103,13 @@ struct StatementAnswer {
         let slot = operation.slot < self.slots.count ? self.slots[operation.slot] : nil
         if let error = slot?["Error"]?["Code"]?.string {
             let isCertain = error != "InternalServerError"
-            outcome.verdict = isCertain || operation.kind == .get ? .refused : .unknown
+            outcome.verdict = isCertain || operation.kind == .get ? .rejected : .unknown
             outcome.error = error
             return outcome
         }
         guard operation.kind == .get else { return outcome }
         let item = self.isBatch ? slot?["Item"] : self.items.first
-        outcome.version = item.map(AnswerReader.version(ofItem:)) ?? .absent
+        outcome.version = item.map(ResponseOutcomeReader.version(ofItem:)) ?? .absent
         return outcome
     }
 }

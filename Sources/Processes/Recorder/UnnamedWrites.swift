@@ -1,16 +1,17 @@
 import History
 
-/// The latest writes without a name of their own, by what they wrote and their stamps.
+/// Maps item versions to the IDs of recent writes that set no attribute `w`.
 ///
-/// A stamp alone is unique for its item only: leaders of different partitions may give the same.
+/// A timestamp is unique only per item, because leaders of different partitions may assign the same
+/// one.
 struct UnnamedWrites {
     private struct Version: Hashable {
-        var stamp: HistoryStamp
+        var timestamp: HistoryTimestamp
         var table: String
         var key: String
     }
 
-    /// What is forgotten reads as unknown.
+    /// The size of each of the two generations; an evicted write reads as unknown.
     private static let generationMax = 1 << 17
 
     private var young: [Version: UInt64] = [:]
@@ -18,16 +19,16 @@ struct UnnamedWrites {
 
     static func name(_ id: UInt64) -> String { "operation-\(id)" }
 
-    func id(_ stamp: HistoryStamp, table: String, key: String) -> UInt64? {
-        let version = Version(stamp: stamp, table: table, key: key)
+    func id(_ timestamp: HistoryTimestamp, table: String, key: String) -> UInt64? {
+        let version = Version(timestamp: timestamp, table: table, key: key)
         return self.young[version] ?? self.old[version]
     }
 
-    mutating func insert(_ stamp: HistoryStamp, table: String, key: String, _ id: UInt64) {
+    mutating func insert(_ timestamp: HistoryTimestamp, table: String, key: String, _ id: UInt64) {
         if self.young.count == Self.generationMax {
             self.old = self.young
             self.young = [:]
         }
-        self.young[Version(stamp: stamp, table: table, key: key)] = id
+        self.young[Version(timestamp: timestamp, table: table, key: key)] = id
     }
 }

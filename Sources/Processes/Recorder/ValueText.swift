@@ -20,7 +20,7 @@ enum ValueText {
         case .number(let number): text += number.text
         case .binary(let bytes): text += "(\(bytes.count) bytes)".utf8
         case .string(let bytes):
-            text += "\"\(RecordedCall.bounded(bytes, max: self.stringBytesMax))\"".utf8
+            text += "\"\(RecordedWriteDetails.truncated(bytes, max: self.stringBytesMax))\"".utf8
         case .list(let values): self.append(values, ("[", "]"), to: &text, self.append)
         case .stringSet(let set):
             self.append(set, ("<<", ">>"), to: &text) { self.append(.string($0), to: &$1) }
@@ -30,7 +30,7 @@ enum ValueText {
             self.append(set, ("<<", ">>"), to: &text) { self.append(.binary($0), to: &$1) }
         case .map(let map):
             self.append(map.entries, ("{", "}"), to: &text) { entry, text in
-                text += "\(RecordedCall.bounded(entry.name, max: self.stringBytesMax)): ".utf8
+                text += "\(RecordedWriteDetails.truncated(entry.name, max: self.stringBytesMax)): ".utf8
                 self.append(entry.value, to: &text)
             }
         }
@@ -44,7 +44,7 @@ enum ValueText {
     ) {
         text += brackets.open.utf8
         for (index, element) in elements.enumerated() {
-            guard text.count <= RecordedCall.expressionBytesMax else { return }
+            guard text.count <= RecordedWriteDetails.expressionBytesMax else { return }
             if index > 0 { text += ", ".utf8 }
             appendElement(element, &text)
         }

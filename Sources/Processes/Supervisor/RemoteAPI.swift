@@ -58,7 +58,7 @@ struct RemoteAPI: Sendable {
             guard file >= 0 else { throw FileError("write", path) }
             defer { close(file) }
             guard fchmod(file, 0o600) == 0,
-                Files.size(path) > 0 || Files.write(Array("\(PageGuard().token)\n".utf8), to: file)
+                Files.size(path) > 0 || Files.write(Array("\(CrossOriginGuard().token)\n".utf8), to: file)
             else { throw FileError("write", path) }
         } catch {
             throw ClusterError(error)

@@ -19,9 +19,9 @@ import Timeline
     let telemetry: Telemetry
     let faults: FaultController
     let timeline: Timeline
-    let changes: ChangeDesk
+    let changes: ClusterChangeController
     /// Lazy, because the hosts read the cluster's directory, which the start must prepare first.
-    private(set) lazy var services = ServiceDesk.make(self.faults)
+    private(set) lazy var services = AWSServiceRouter.make(self.faults)
     private(set) var server: HTTPServer?
     let parseFault: UpCommand.FaultParser
     private let remote: RemoteAPI?
@@ -34,14 +34,14 @@ import Timeline
         self.faults = FaultController(self.telemetry)
         self.timeline = Timeline(self.faults)
         let editor = MembershipEditor(faults: self.faults, timeline: self.timeline)
-        self.changes = ChangeDesk(of: editor)
+        self.changes = ClusterChangeController(of: editor)
     }
 
     /// Runs the cluster until it is asked to stop, and returns the exit status.
     func run() async -> Int32 {
         let cluster = self.cluster
         do throws(LoopError) {
-            for number in Inheritance.stopSignals {
+            for number in InheritedProcessState.stopSignals {
                 try cluster.loop.onSignal(number) { self.requestStop() }
             }
             if cluster.options.diesWithParent {
@@ -60,11 +60,11 @@ import Timeline
             return ExitCode.failed
         }
         await cluster.run.stopping.wait()
-        cluster.say("stopping \(cluster.options.cluster) …")
-        if cluster.run.failure == nil { await HistoryEnd(telemetry: self.telemetry).endHistory() }
+        cluster.logLine("stopping \(cluster.options.cluster) …")
+        if cluster.run.failure == nil { await HistoryFinalizer(telemetry: self.telemetry).endHistory() }
         await self.stop(phase: .stopped)
-        cluster.say("stopped")
-        return cluster.run.failure == nil ? ExitCode.done : ExitCode.failed
+        cluster.logLine("stopped")
+        return cluster.run.failure == nil ? ExitCode.success : ExitCode.failed
     }
 
     /// Begins to stop; a second request kills the nodes at once.
@@ -78,46 +78,46 @@ import Timeline
         let startup = Startup(faults: self.faults)
         try await startup.checkPorts()
         try self.listen(startup)
-        try await processes.attachment?.begin()
+        try await processes.attachment?.contactAgents()
         try cluster.store.prepareDirectory()
-        self.telemetry.wrongClocks.load()
+        self.telemetry.clockSkews.load()
         try cluster.options.recording?.prepare()
         try processes.writeState()
         try processes.gateway.start()
-        let arrival = cluster.options.admission.beginsAnew ? nil : Arrival(in: cluster.directory)
+        let arrival = cluster.options.admission.startsFresh ? nil : SnapshotStartup(in: cluster.directory)
         for node in processes.members where processes.hosts == nil {
             try processes.startProcess(node, isTogether: arrival != nil)
         }
         processes.saveState()
-        processes.keepDeclaredDax()
+        processes.runDeclaredDaxClusters()
         // The KMS host must exist before agents can deliver their keys.
         let services = self.services
         try await startup.waitUntilReady()
         try await services.dax.resume()
         try await processes.dax.waitUntilServing(processes.dax.clusters)
         if let arrival {
-            try await startup.complete(arrival)
+            try await startup.finishSnapshotLoad(arrival)
         } else {
             await self.faults.settings.sendAll(toNodes: Set(processes.nodes.indices))
         }
-        startup.settle()
-        await processes.routes.begin()
+        startup.markRegionsBootstrapped()
+        await processes.routes.enableHealthChecks()
         if arrival?.isReset != true {
-            await Announcement(faults: self.faults, remote: self.remote).announce()
+            await StartupBanner(faults: self.faults, remote: self.remote).announce()
         }
         await self.changes.resume()
         cluster.run.phase = .ready
         // `atoll up --detach` waits for this write.
         try processes.writeState()
         if arrival?.isReset != true, let text = cluster.options.start.localBanner {
-            cluster.say(String(text.dropLast()))
+            cluster.logLine(String(text.dropLast()))
         }
-        Arrival.forget(in: cluster.directory)
-        self.timeline.camera.add(
+        SnapshotStartup.cleanUp(in: cluster.directory)
+        self.timeline.sampler.add(
             .note,
-            Figures.count(cluster.regionNames.count, "region") + " ready"
+            DisplayFormat.count(cluster.regionNames.count, "region") + " ready"
         )
-        self.timeline.camera.run { cluster.isStopping }
+        self.timeline.sampler.run { cluster.isStopping }
         services.run { cluster.isStopping }
         self.telemetry.start()
         cluster.loop.timer(afterNanoseconds: 1_000_000_000, everyNanoseconds: 1_000_000_000) {
@@ -128,11 +128,11 @@ import Timeline
     /// Opens the control port; of two simultaneous starts, one fails here before it touches data.
     private func listen(_ startup: Startup) throws(ClusterError) {
         let (loop, port) = (self.cluster.loop, self.cluster.ports.control)
-        loop.acceptsOwnUserOnly = self.cluster.store.locks.isClosedInside && SocketOwner.isTold
+        loop.acceptsOwnUserOnly = self.cluster.store.locks.isClosedInside && SocketOwner.isSupported
         let router = self.makeRouter()
         do throws(LoopError) {
             self.server = try HTTPServer(loop, port: port, remote: self.remote?.access) {
-                await self.answer($0, router)
+                await self.respond(to: $0, router: router)
             }
         } catch {
             if let address = self.remote?.address, error.code == -EADDRNOTAVAIL {
@@ -151,7 +151,7 @@ import Timeline
         await self.processes.dax.stop()
         if self.cluster.phase == .ready { await self.services.backups.stop() }
         await self.processes.stopNodesAndGateway()
-        self.timeline.camera.add(.end, "the cluster was stopped")
+        self.timeline.sampler.add(.end, "the cluster was stopped")
         self.server?.close()
         self.cluster.run.phase = phase
         self.processes.saveState()

@@ -11,7 +11,7 @@ import UserText
 
 /// Runs `atoll up`, in the foreground or as a detached process.
 public struct UpCommand {
-    /// Converts the words after `atoll fault` to a request.
+    /// Converts the arguments after `atoll fault` to a request.
     public typealias FaultParser = @Sendable ([String]) throws(ClusterError) -> FaultRequest
 
     let command: ParsedCommand
@@ -23,10 +23,10 @@ public struct UpCommand {
     }
 
     public func run(_ reader: DataReader) throws(ClusterError) -> Int32 {
-        let file = try self.file()
+        let file = try self.loadTopology()
         try self.checkCanRun(file)
         let time = try self.timeScale()
-        let topology = try self.routed(self.delayed(file)).scaled(by: time)
+        let topology = try self.applyingRouting(to: self.applyingReplicationDelay(to: file)).scaled(by: time)
             .immediate(if: self.command.has("--immediate"))
         let (offset, traces) = (try self.portOffset(), try self.traces())
         _ = try ClusterPorts.checked(topology, offset: offset)
@@ -34,22 +34,22 @@ public struct UpCommand {
         try ClusterDirectory.check(clusterName: name)
         let directory = ClusterDirectory(cluster: name)
         let start = StartCommand(self.command)
-        let beside = { start.beside(name, topology, offset: offset) }
-        let lock = try DirectoryLock.take(directory, beside: beside)
+        let beside = { start.asSecondCluster(name, topology, offset: offset) }
+        let lock = try DirectoryLock.acquire(directory, beside: beside)
         defer { lock.release() }
         try self.checkNothingRuns(in: directory, start, beside: beside)
         self.warnOfLosses(in: directory, topology, start)
         do throws(FileError) {
-            try Replacement(in: directory).finish()
+            try SnapshotInstaller(in: directory).finish()
         } catch {
             throw ClusterError(error)
         }
         // These checks must run before --fresh deletes anything.
         let recording = Recording(for: self.command)
-        try recording?.checkIsFree()
+        try recording?.checkIsEmpty()
         let remote = try RemoteAPI(self.command, topology, in: directory)
         if !start.isFresh, !topology.hasHosts { try reader.migrate(directory, file) }
-        let admission = try Admission(
+        let admission = try StartupPlan(
             topology,
             cluster: name,
             in: directory,
@@ -58,7 +58,7 @@ public struct UpCommand {
             reader
         )
         if recording != nil,
-            let region = admission.charter.regions.first(where: { $0.standing == .leaving })
+            let region = admission.membership.regions.first(where: { $0.state == .leaving })
         {
             throw ClusterError(
                 "\(region.name) cannot leave while a history is recorded: a history has a fixed "
@@ -80,22 +80,22 @@ public struct UpCommand {
         options.replication = self.command.has("--replication") ? topology.replication : nil
         options.routing = self.command.value("--global-endpoint")
         options.isImmediate = self.command.has("--immediate")
-        options.localWords = self.localWords
+        options.localArguments = self.localArguments
         let ports = try ClusterPorts.checked(
-            topology.numbered(by: admission.charter),
+            topology.applying(admission.membership),
             offset: offset
         )
-        if self.command.has("--detach") { return try Detachment.run(options, self.console) }
+        if self.command.has("--detach") { return try DetachedLauncher.run(options, self.console) }
         return try self.supervise(topology, ports, options, remote)
     }
 
-    private var localWords: [String] {
+    private var localArguments: [String] {
         ["--local", "--like", "--extra-port"]
             .flatMap { name in self.command.value(name).map { [name, $0] } ?? [] }
             + ["--separate-databases", "--delay-indexes"].filter(self.command.has)
     }
 
-    private func file() throws(ClusterError) -> Topology {
+    private func loadTopology() throws(ClusterError) -> Topology {
         do throws(TopologyError) {
             return try Topology.load(
                 nameOrPath: self.command.positional(0) ?? StartCommand.defaultTopology
@@ -103,7 +103,7 @@ public struct UpCommand {
         } catch {
             throw ClusterError(
                 "this topology cannot be started"
-                    + error.faults.map { "\n  \($0.description)" }.joined(),
+                    + error.diagnostics.map { "\n  \($0.description)" }.joined(),
                 hint: "Check a file: atoll topology check FILE; named topologies are in "
                     + TopologyFiles.standard.folders.joined(separator: " and ") + "/."
             )
@@ -141,7 +141,7 @@ public struct UpCommand {
     ) throws(ClusterError) {
         guard let state = ClusterState.read(from: directory) else { return }
         // After a snapshot load, the recorded process is this one.
-        if state.isRunning, state.pid != getpid() { throw state.runsAlready(beside: beside()) }
+        if state.isRunning, state.pid != getpid() { throw state.alreadyRunningError(beside: beside()) }
         if state.phase == .copied, !start.isFresh {
             throw ClusterError(
                 "\(directory.path) was copied while its cluster ran, so its data may be "
@@ -160,7 +160,7 @@ public struct UpCommand {
         _ start: StartCommand
     ) {
         guard topology.durability == .process, !start.isFresh, !topology.hasHosts,
-            ClusterState.read(from: directory)?.wasCutOff == true
+            ClusterState.read(from: directory)?.wasInterruptedByReboot == true
         else { return }
         self.console.error(
             "this cluster was not stopped before the machine went down: writes from the last few "
@@ -186,7 +186,7 @@ public struct UpCommand {
         }
     }
 
-    private func delayed(_ topology: Topology) throws(ClusterError) -> Topology {
+    private func applyingReplicationDelay(to topology: Topology) throws(ClusterError) -> Topology {
         guard let text = self.command.value("--replication") else { return topology }
         do throws(QuantityError) {
             return topology.replicating(after: try ReplicationDelay(text: text))
@@ -199,13 +199,13 @@ public struct UpCommand {
         }
     }
 
-    private func routed(_ topology: Topology) throws(ClusterError) -> Topology {
+    private func applyingRouting(to topology: Topology) throws(ClusterError) -> Topology {
         guard let text = self.command.value("--global-endpoint") else { return topology }
         do throws(TopologyError) {
             return try topology.routing(by: text)
         } catch {
             throw ClusterError(
-                error.faults.map(\.message).joined(separator: "\n  "),
+                error.diagnostics.map(\.message).joined(separator: "\n  "),
                 hint: "For example: --global-endpoint '{policy: latency, interval: 1s, ttl: 5s}'"
             )
         }

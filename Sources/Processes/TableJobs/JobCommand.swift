@@ -4,10 +4,10 @@ import Glibc
 import JSON
 import UserText
 
-/// `atoll job FILE`: one long piece of work on a table, for the supervisor.
+/// The `atoll job FILE` command, which runs one long table operation for the supervisor.
 public enum JobCommand {
-    public static let all = CommandSpec.all(
-        in: """
+    public static let all = CommandSpec.parse(
+        """
             (job): copy, restore, export or import a table ("atoll up" starts it)
             FILE: the job description, as JSON
             $ atoll job order.json # prints its progress and its result as lines of JSON
@@ -16,28 +16,28 @@ public enum JobCommand {
 
     public static func run(_ command: ParsedCommand) -> Int32 {
         let limit = InputLimit("a job", mebibytes: 64)
-        let order = try? TextFile(command.positionals[0], limit: limit).json()
-        let context = JobContext(order ?? .null)
-        // Clients come first.
+        let spec = try? TextFile(command.positionals[0], limit: limit).json()
+        let context = JobContext(spec ?? .null)
+        // Lower the priority, so that client requests get the CPU first.
         _ = nice(10)
         _ = raiseFileDescriptorLimit()
         do throws(JobFailure) {
-            context.tell(["result": try self.run(context)])
-            return ExitCode.done
+            context.printLine(["result": try self.run(context)])
+            return ExitCode.success
         } catch {
             let failure: JSONValue = [
                 "code": .string(error.code), "message": .string(error.message),
-                "isPassing": .bool(error.isPassing),
+                "isPassing": .bool(error.isTransient),
             ]
-            context.tell(["failure": failure])
+            context.printLine(["failure": failure])
             return ExitCode.failed
         }
     }
 
     private static func run(_ context: JobContext) throws(JobFailure) -> JSONValue {
-        switch try context.order.required("kind", \.string) {
+        switch try context.spec.required("kind", \.string) {
         case "copy": try CopyJob.run(context)
-        case "tend": try TendJob.run(context)
+        case "tend": try ArchiveMaintenanceJob.run(context)
         case "restore": try RestoreJob.run(context)
         case "verify": try RestoreJob.verify(context)
         case "export": try ExportJob.run(context)

@@ -8,34 +8,34 @@ import HTTPClient
 import JSON
 import Primitives
 
-/// What a job was told, and its ways to the nodes and to whoever has started it.
+/// A job's specification, and its connections to the nodes and the supervisor.
 ///
-/// A job is a process of its own, and blocks.
+/// Each job is a separate process and uses blocking I/O.
 final class JobContext {
-    let order: JSONValue
+    let spec: JSONValue
     private var connections: [UInt16: BlockingConnection] = [:]
-    /// The node that answered last, in each region.
-    private var favourites: [String: Int] = [:]
+    /// The index of the node to try first, by region.
+    private var preferredNodes: [String: Int] = [:]
     private var silentUntil: [UInt16: Instant] = [:]
-    private var toldAt = Instant.zero
+    private var reportedAt = Instant.zero
 
-    /// For so long a job goes on trying what gets nowhere.
-    static let patience: Nanoseconds = .seconds(30)
-    /// Nodes answer every request within eight seconds.
-    private static let answerMilliseconds = 10_000
+    /// How long a job retries without progress.
+    static let timeout: Nanoseconds = .seconds(30)
+    /// The request timeout; nodes respond to every request within eight seconds.
+    private static let responseTimeoutMilliseconds = 10_000
     private static let progressInterval: Nanoseconds = .milliseconds(100)
 
-    init(_ order: JSONValue) {
-        self.order = order
-        if order["isClosedInside"] == true { Dialling.keepToOwnUser() }
+    init(_ spec: JSONValue) {
+        self.spec = spec
+        if spec["isClosedInside"] == true { DialPolicy.restrictToOwnUser() }
     }
 
     /// Whether the job's files must survive a power cut: the topology has `durability: disk`.
-    var isSynced: Bool { self.order["isSynced"] == true }
+    var isSynced: Bool { self.spec["isSynced"] == true }
 
-    /// Of the vault; nil where that is not encrypted.
-    func keys() throws(JobFailure) -> Keychain? {
-        guard let path = self.order["storageKeys"]?.string else { return nil }
+    /// Returns the backup store's keys, or nil if it is not encrypted.
+    func storageKeys() throws(JobFailure) -> Keychain? {
+        guard let path = self.spec["storageKeys"]?.string else { return nil }
         do throws(KeyError) {
             return try Keychain(path: path)
         } catch {
@@ -48,72 +48,72 @@ final class JobContext {
     var now: Instant { Instant(nanoseconds: readClock(CLOCK_MONOTONIC)) }
     var wall: WallTime { WallTime(nanoseconds: readClock(CLOCK_REALTIME)) }
 
-    /// Tries something until it gives a value, ever more slowly; nil when time is up.
+    /// Retries with backoff until `attempt` returns a value; returns nil on a timeout.
     func retry<Value>(
-        for patience: Nanoseconds = JobContext.patience,
+        for timeout: Nanoseconds = JobContext.timeout,
         _ attempt: () throws(JobFailure) -> Value?
     ) throws(JobFailure) -> Value? {
         let start = self.now
         while true {
             if let value = try attempt() { return value }
             let waited = self.now.since(start)
-            guard waited < patience else { return nil }
+            guard waited < timeout else { return nil }
             usleep(UInt32(min(200_000, 5_000 + waited / 10_000)))
         }
     }
 
-    // MARK: Telling
+    // MARK: Output
 
-    /// Tells how far the job is; what comes too soon after the last is dropped.
-    func progress(_ json: @autoclosure () -> JSONValue) {
-        guard self.now.since(self.toldAt) >= Self.progressInterval else { return }
-        self.toldAt = self.now
-        self.tell(["progress": json()])
+    /// Prints a progress line, at most once per ``progressInterval``.
+    func reportProgress(_ json: @autoclosure () -> JSONValue) {
+        guard self.now.since(self.reportedAt) >= Self.progressInterval else { return }
+        self.reportedAt = self.now
+        self.printLine(["progress": json()])
     }
 
-    func tell(_ line: JSONValue) { Files.write(line.serialized() + [0x0A], to: STDOUT_FILENO) }
+    func printLine(_ line: JSONValue) { Files.write(line.serialized() + [0x0A], to: STDOUT_FILENO) }
 
     // MARK: Nodes
 
     func ports(of region: String) -> [UInt16] {
-        (self.order["nodes"]?[region]?.array ?? []).compactMap {
+        (self.spec["nodes"]?[region]?.array ?? []).compactMap {
             $0.int.flatMap(UInt16.init(exactly:))
         }
     }
 
-    /// The answer of a node of the region; another is asked while they fail or throttle.
+    /// Sends a request to a node of the region, and tries the others while nodes fail or throttle.
     ///
-    /// - Throws: a refusal by the name of its exception, or that no node answers.
-    func ask(
+    /// Throws a rejection under its exception's name, or `Unavailable` on a timeout.
+    func send(
         _ operation: String,
         _ body: JSONValue,
         in region: String
     ) throws(JobFailure) -> JSONValue {
-        try self.ask(operation, bytes: body.serialized(), in: region)
+        try self.send(operation, bytes: body.serialized(), in: region)
     }
 
-    func ask(_ operation: String, bytes: [UInt8], in region: String) throws(JobFailure) -> JSONValue
+    func send(_ operation: String, bytes: [UInt8], in region: String) throws(JobFailure) -> JSONValue
     {
         var builder = HTTPRequestBuilder.dynamoDB(operation, host: "127.0.0.1")
         builder.setHeader("x-atoll-control", "1")
         let (request, ports) = (builder.bytes(body: bytes), self.ports(of: region))
         guard !ports.isEmpty else { throw JobFailure("NoRegion", "there is no region \(region)") }
-        let answer = try self.retry { () throws(JobFailure) -> JSONValue? in
-            let place = self.favourites[region, default: 0]
-            let answer = self.exchange(request, ports[place % ports.count])
-            let code = answer?.json.errorName
-            guard let answer, answer.status < 500, code != "ThrottlingException" else {
-                self.favourites[region] = place + 1
+        let response = try self.retry { () throws(JobFailure) -> JSONValue? in
+            let index = self.preferredNodes[region, default: 0]
+            let response = self.exchange(request, ports[index % ports.count])
+            let code = response?.json.errorName
+            guard let response, response.status < 500, code != "ThrottlingException" else {
+                self.preferredNodes[region] = index + 1
                 return nil
             }
-            guard let code else { return answer.json }
-            throw JobFailure(code, answer.json.errorMessage ?? code)
+            guard let code else { return response.json }
+            throw JobFailure(code, response.json.errorMessage ?? code)
         }
-        guard let answer else {
+        guard let response else {
             let text = "\(region) did not complete \(operation) within 30 s; see: atoll status"
-            throw JobFailure("Unavailable", text, isPassing: true)
+            throw JobFailure("Unavailable", text, isTransient: true)
         }
-        return answer
+        return response
     }
 
     /// Calls a route on each node of a region, and returns the successful responses.
@@ -123,14 +123,14 @@ final class JobContext {
         in region: String
     ) -> [(port: UInt16, response: Response)] {
         self.ports(of: region).compactMap { port in
-            // A frozen node would cost each round all its patience.
+            // Skip recently silent nodes: a frozen one would cost every round a full timeout.
             guard self.silentUntil[port] ?? .zero <= self.now else { return nil }
             let start = self.now
-            let answer = self.call(route, request, port, milliseconds: 1_000)
-            if answer == nil, self.now.since(start) > .milliseconds(900) {
+            let response = self.call(route, request, port, milliseconds: 1_000)
+            if response == nil, self.now.since(start) > .milliseconds(900) {
                 self.silentUntil[port] = self.now + .seconds(3)
             }
-            return (try? answer?.get()).map { (port, $0) }
+            return (try? response?.get()).map { (port, $0) }
         }
     }
 
@@ -152,19 +152,19 @@ final class JobContext {
     private func exchange(
         _ request: [UInt8],
         _ port: UInt16,
-        _ milliseconds: Int = JobContext.answerMilliseconds
+        _ milliseconds: Int = JobContext.responseTimeoutMilliseconds
     ) -> (status: Int, json: JSONValue)? {
         let kept = self.connections.removeValue(forKey: port)
         guard let connection = kept ?? (try? BlockingConnection(port: port)),
-            let answer = try? connection.exchange(request, milliseconds)
+            let response = try? connection.exchange(request, timeoutMilliseconds: milliseconds)
         else { return nil }
         self.connections[port] = connection
-        return answer
+        return response
     }
 }
 
 extension JSONValue {
-    /// A member of an order that a job cannot do without.
+    /// Returns a required field of a job specification.
     func required<Value>(_ name: String, _ kind: KeyPath<JSONValue, Value?>) throws(JobFailure)
         -> Value
     {

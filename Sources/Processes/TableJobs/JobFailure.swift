@@ -4,16 +4,16 @@ import Primitives
 
 /// Why a job has ended without its result.
 struct JobFailure: Error, Equatable, Sendable {
-    /// A word for programs, such as `Damaged`.
+    /// A machine-readable code, such as `Damaged`.
     var code: String
     var message: String
     /// The same job may succeed later.
-    var isPassing: Bool
+    var isTransient: Bool
 
-    init(_ code: String, _ message: String, isPassing: Bool = false) {
+    init(_ code: String, _ message: String, isTransient: Bool = false) {
         self.code = code
         self.message = message
-        self.isPassing = isPassing
+        self.isTransient = isTransient
     }
 
     init(_ error: FileError) { self.init("FileError", error.description) }
@@ -21,12 +21,12 @@ struct JobFailure: Error, Equatable, Sendable {
     init(_ error: ArchiveError) {
         switch error {
         case .tooEarly(let earliest):
-            self.init("TooEarly", "the oldest base copy is from \(Timestamp.label(earliest))Z")
+            self.init("TooEarly", "the oldest base copy is from \(TimestampFormat.label(earliest))Z")
         case .unreached(let latest):
             let end =
-                latest.map { "ends at \(Timestamp.label($0))Z" } ?? "has no complete base copy"
-            self.init("Unreached", "the archive \(end)", isPassing: true)
-        case .damaged(let text): self.init("Damaged", "the backup store is damaged: \(text)")
+                latest.map { "ends at \(TimestampFormat.label($0))Z" } ?? "has no complete base copy"
+            self.init("Unreached", "the archive \(end)", isTransient: true)
+        case .corrupt(let text): self.init("Damaged", "the backup store is damaged: \(text)")
         case .io(let text): self.init("FileError", text)
         }
     }

@@ -9,41 +9,41 @@ import Topology
 /// Polls the processes of a cluster, and owns what is measured: lag, conflicts, replicas and usage.
 @MainLoop public final class Telemetry {
     public let processes: Processes
-    public let changes: ChangeWatch
-    public let wrongClocks: ClockArchive
-    public let conflicts: ConflictArchive
-    public let copies: CopyWatch
-    public let usage: UsageDesk
-    public private(set) lazy var caches = self.makeCacheWatch()
-    private(set) lazy var trafficWatch = self.makeTrafficWatch()
+    public let changes: ReplicationMonitor
+    public let clockSkews: ClockSkewStore
+    public let conflicts: ConflictCollector
+    public let replicas: ReplicaHealthMonitor
+    public let usage: UsageCollector
+    public private(set) lazy var caches = self.makeCacheMonitor()
+    private(set) lazy var trafficMonitor = self.makeTrafficMonitor()
     /// Receives the cache events that are too frequent for the log.
-    public var onCacheEvent: (FilmEvent.Kind, String) -> Void = { _, _ in }
+    public var onCacheEvent: (TimelineEvent.Kind, String) -> Void = { _, _ in }
 
     public init(_ processes: Processes) {
         let (cluster, loop) = (processes.cluster, processes.cluster.loop)
         self.processes = processes
-        self.changes = ChangeWatch(processes.nodes, cluster.http, on: loop)
-        self.changes.tell = { cluster.note($0, .table) }
-        self.wrongClocks = ClockArchive(
+        self.changes = ReplicationMonitor(processes.nodes, cluster.http, on: loop)
+        self.changes.onRepartition = { cluster.logEvent($0, .table) }
+        self.clockSkews = ClockSkewStore(
             regions: processes.members.map(\.region),
-            path: cluster.directory.wrongClocks
+            path: cluster.directory.clockSkewFile
         )
-        self.conflicts = ConflictArchive(
-            LedgerNodes(self.changes, cluster.http),
-            self.wrongClocks,
+        self.conflicts = ConflictCollector(
+            ConflictLedgerSource(self.changes, cluster.http),
+            self.clockSkews,
             path: cluster.directory.conflictNumbers
         )
-        self.copies = CopyWatch(processes.nodes, on: loop) {
+        self.replicas = ReplicaHealthMonitor(processes.nodes, on: loop) {
             await processes.poll(NodeAPI.copies, $0, timeoutMilliseconds: 1_000)
         }
-        self.usage = UsageDesk(cluster.http, on: loop, gatewayPort: cluster.ports.gateway) {
+        self.usage = UsageCollector(cluster.http, on: loop, gatewayPort: cluster.ports.gateway) {
             processes.nodes
         }
     }
 
     public var cluster: ClusterContext { self.processes.cluster }
-    public var partitions: PartitionDesk { PartitionDesk(processes: self.processes) }
-    public var cacheDesk: CacheDesk { CacheDesk(telemetry: self) }
+    public var partitions: PartitionAdminController { PartitionAdminController(processes: self.processes) }
+    public var cacheController: DaxCacheController { DaxCacheController(telemetry: self) }
 
     /// Lists the latest conflicts, and names the recording that can explain them.
     public func latestConflicts(_ request: SupervisorAPI.ConflictsRequest) async
@@ -57,33 +57,33 @@ import Topology
 
     /// Collects usage and cache counters until the cluster stops.
     public func start() {
-        self.trafficWatch.begin()
+        self.trafficMonitor.start()
         self.caches.run { self.cluster.isStopping }
         self.usage.run { self.cluster.isStopping }
     }
 
     /// Polls the current members from now on.
-    public func followTopology() {
+    public func applyTopology() {
         self.changes.nodes = self.processes.nodes
-        self.copies.nodes = self.processes.nodes
-        self.wrongClocks.follow(regions: self.processes.members.map(\.region))
+        self.replicas.nodes = self.processes.nodes
+        self.clockSkews.updateNodes(regions: self.processes.members.map(\.region))
     }
 
-    private func makeTrafficWatch() -> TrafficWatch {
-        TrafficWatch(on: self.cluster.loop, self.usage, self.caches) { [cluster = self.cluster] in
+    private func makeTrafficMonitor() -> BillableTrafficMonitor {
+        BillableTrafficMonitor(on: self.cluster.loop, self.usage, self.caches) { [cluster = self.cluster] in
             cluster.topology.tables.capacity ?? .real
         }
     }
 
-    private func makeCacheWatch() -> CacheWatch {
+    private func makeCacheMonitor() -> DaxCacheMonitor {
         let processes = self.processes
-        return CacheWatch(on: self.cluster.loop) {
+        return DaxCacheMonitor(on: self.cluster.loop) {
             await processes.dax.status()
         } nodePorts: { region in
-            processes.nodes.filter { $0.region == region && $0.answers }.map(\.port)
-        } tell: { [unowned self] kind, text in
+            processes.nodes.filter { $0.region == region && $0.shouldRespond }.map(\.port)
+        } logEvent: { [unowned self] kind, text in
             if kind == .node {
-                self.cluster.note(text, kind)
+                self.cluster.logEvent(text, kind)
             } else {
                 self.onCacheEvent(kind, text)
             }

@@ -3,14 +3,12 @@ import FaultModel
 import Primitives
 
 extension FaultPlan {
-    /// How the lines from one region to another are, as the faults in force have them.
-    ///
-    /// - Returns: a state for each way of the film.
-    func links(_ film: Film, _ cast: Cast) -> [Moment.Link] {
-        let nodes = film.regions.indices.map { region in
-            zip(cast.nodes, film.nodes).filter { $1.region == region }.map(\.0)
+    /// Returns the state of each of the timeline's inter-region links under the active faults.
+    func linkStates(for timeline: ClusterTimeline, members: TimelineMembers) -> [TimelineSample.LinkState] {
+        let nodes = timeline.regions.indices.map { region in
+            zip(members.nodes, timeline.nodes).filter { $1.region == region }.map(\.0)
         }
-        return film.ways.map { from, to in
+        return timeline.links.map { from, to in
             var count = 0
             var cut = 0
             var isLossy = false
@@ -18,21 +16,21 @@ extension FaultPlan {
             for source in nodes[from] {
                 for target in nodes[to] {
                     let settings = self.links.settings(of: DirectedLink(from: source, to: target))
-                    let asked = self.links.base[source][target]
+                    let configured = self.links.base[source][target]
                     count += 1
                     if settings.isCut { cut += 1 }
-                    isLossy = isLossy || settings.lossPerMillion > asked.lossPerMillion
-                    isSlow = isSlow || settings != asked
+                    isLossy = isLossy || settings.lossPerMillion > configured.lossPerMillion
+                    isSlow = isSlow || settings != configured
                 }
             }
             if cut == count { return .cut }
-            if self.pausedTargets(of: cast.regions[from]).contains(cast.regions[to]) {
+            if self.pausedTargets(of: members.regions[from]).contains(members.regions[to]) {
                 return .paused
             }
             let partlyPaused =
-                self.pausedTables(of: cast.regions[from]).map(\.target)
-                + self.pausedKeys(of: cast.regions[from]).map(\.target)
-            if cut > 0 || partlyPaused.contains(cast.regions[to]) { return .partlyCut }
+                self.pausedTables(of: members.regions[from]).map(\.target)
+                + self.pausedKeys(of: members.regions[from]).map(\.target)
+            if cut > 0 || partlyPaused.contains(members.regions[to]) { return .partlyCut }
             return isLossy ? .lossy : isSlow ? .slow : .open
         }
     }

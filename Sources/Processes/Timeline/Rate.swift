@@ -1,14 +1,15 @@
-/// How much a counter grew within the last second, however often it is read.
+/// A counter's growth over the last second, however often it is read.
 ///
-/// A counter that falls has begun anew, as that of a process that was started again does.
+/// A decrease means that the counter was reset, as after a process restart.
 struct Rate {
-    /// Ascending by time, the first of them about a second ago.
+    /// The readings of about the last second, oldest first.
     private var readings: [(at: UInt64, count: UInt64)] = []
 
     private static let second: UInt64 = 1_000_000_000
 
-    /// Takes a reading; nil while there is none to compare it with, and when there is no reading.
-    mutating func take(_ count: UInt64?, at now: UInt64) -> UInt64? {
+    /// Adds a reading and returns the rate, or nil if `count` is nil or there is no earlier
+    /// reading.
+    mutating func update(_ count: UInt64?, at now: UInt64) -> UInt64? {
         guard let count else {
             self.readings = []
             return nil

@@ -4,13 +4,13 @@ import EventLoop
 import HTTPClient
 import JSON
 
-/// One item to try things on, in a cluster that has no tables yet.
+/// A demo item for a cluster that has no tables yet.
 ///
-/// The page asks for it when it opens. Its table goes when somebody makes one of his own.
+/// The dashboard requests it when it opens. Its table is deleted when the user creates another.
 @MainLoop final class SampleItem {
     enum State: String {
-        case absent, making, there
-        /// Somebody has tables: nobody needs a sample.
+        case absent, creating = "making", present = "there"
+        /// The user has tables, so no sample is needed.
         case unneeded
     }
 
@@ -22,12 +22,12 @@ import JSON
     private let tables: TableClient
     private let http: HTTPClient
     private let loop: EventLoop
-    /// A port of a node that can say what its region holds; nil when none answers.
+    /// Returns the port of a reachable node in a region, or nil if there is none.
     private let nodePort: (_ region: String) -> UInt16?
     private(set) var state = State.absent
-    /// By region; nil when it cannot be asked.
+    /// The item's value in each region, or nil where it cannot be read.
     private var values: [JSONValue?]
-    private var isLeaving = false
+    private var isDeleting = false
 
     init(
         _ regions: [String],
@@ -52,55 +52,55 @@ import JSON
         }
     }
 
-    // MARK: Making
+    // MARK: Creating
 
-    /// Whether the sample is to be made, and by whoever asks: it is then under way.
-    func begin() -> Bool {
+    /// Returns true if the sample is absent, in which case the caller must now create it.
+    func claimCreation() -> Bool {
         guard self.state == .absent else { return false }
-        self.state = .making
+        self.state = .creating
         return true
     }
 
-    /// Makes the table in every region, with a first value, after ``begin()``.
-    func make() async throws(ClusterError) {
+    /// Creates the table in every region, with a first value, after ``claimCreation()``.
+    func create() async throws(ClusterError) {
         do throws(ClusterError) {
             let home = self.regions[0]
             if try await self.tables.find(Self.table, in: home) == nil {
-                _ = try await self.tables.ask("CreateTable", Self.creation, in: home)
-                try await self.tables.wait(for: Self.table, in: home, replicas: [])
+                _ = try await self.tables.call("CreateTable", Self.createTableRequest, in: home)
+                try await self.tables.waitUntilActive(Self.table, in: home, replicas: [])
                 _ = try await self.write(Self.firstValue, in: home)
             }
             for region in self.regions.dropFirst()
             where try await self.tables.find(Self.table, in: region) == nil {
                 let create: JSONValue = ["Create": ["RegionName": .string(region)]]
-                _ = try await self.tables.ask(
+                _ = try await self.tables.call(
                     "UpdateTable",
                     ["TableName": .string(Self.table), "ReplicaUpdates": [create]],
                     in: home
                 )
-                try await self.tables.wait(for: Self.table, in: home, replicas: [region])
+                try await self.tables.waitUntilActive(Self.table, in: home, replicas: [region])
             }
-            if self.state == .making { self.state = .there }
+            if self.state == .creating { self.state = .present }
         } catch {
-            // Somebody made a table of his own meanwhile, and this one was taken away.
-            guard self.state == .making else { return }
+            // Not an error if the user created a table meanwhile, which deleted this one.
+            guard self.state == .creating else { return }
             self.state = .absent
             throw error
         }
     }
 
-    private static let creation: JSONValue = [
+    private static let createTableRequest: JSONValue = [
         "TableName": .string(SampleItem.table), "BillingMode": "PAY_PER_REQUEST",
         "KeySchema": [["AttributeName": "id", "KeyType": "HASH"]],
         "AttributeDefinitions": [["AttributeName": "id", "AttributeType": "S"]],
     ]
 
-    /// Writes the item in one region, as any client does; gives how long that took, in nanoseconds.
+    /// Writes the item in one region as a client would, and returns the latency in nanoseconds.
     func write(_ value: String, in region: String) async throws(ClusterError) -> UInt64 {
         var item = Self.key
         item["value"] = ["S": .string(value)]
         let begun = self.loop.now
-        _ = try await self.tables.ask(
+        _ = try await self.tables.call(
             "PutItem",
             ["TableName": .string(Self.table), "Item": item],
             in: region
@@ -108,27 +108,28 @@ import JSON
         return self.loop.now - begun
     }
 
-    // MARK: Looking
+    // MARK: Polling
 
-    /// Takes its table away once there are others, whoever watches.
+    /// Updates the state from each region's table names, and deletes the sample table once others
+    /// exist.
     ///
-    /// `tables` are those that there are, by region.
-    func makeWay(for tables: [[String]]) {
+    /// It runs even without viewers.
+    func updateState(forTables tables: [[String]]) {
         let holders = tables.count { $0.contains(Self.table) }
         if tables.contains(where: { $0.contains { $0 != Self.table } }) {
-            if holders > 0 { self.leave() }
+            if holders > 0 { self.deleteTable() }
             self.state = .unneeded
-        } else if self.state != .making {
-            // Where a region was cut off while it was made, whoever comes next completes it.
-            self.state = holders == self.regions.count ? .there : .absent
+        } else if self.state != .creating {
+            // If a region was cut off during creation, the next request completes the table.
+            self.state = holders == self.regions.count ? .present : .absent
         }
     }
 
-    /// Looks at what each region holds; whether that is news.
-    func look(_ tables: [[String]]) async -> Bool {
+    /// Reads the item in each region, and returns whether anything changed.
+    func poll(_ tables: [[String]]) async -> Bool {
         let before = (self.state, self.values)
-        self.makeWay(for: tables)
-        if self.state == .there || self.state == .making {
+        self.updateState(forTables: tables)
+        if self.state == .present || self.state == .creating {
             for (index, region) in self.regions.enumerated() {
                 self.values[index] = await self.value(in: region)
             }
@@ -136,36 +137,36 @@ import JSON
         return (self.state, self.values) != before
     }
 
-    /// What a region's nodes hold; null when nothing is there, nil when nobody can say.
+    /// Returns a region's value: null if there is no item, and nil if it cannot be read.
     private func value(in region: String) async -> JSONValue? {
         guard let port = self.nodePort(region) else { return nil }
-        let question: JSONValue = ["TableName": .string(Self.table), "Key": Self.key]
+        let query: JSONValue = ["TableName": .string(Self.table), "Key": Self.key]
         let result = await self.http.dynamoDB(
             "GetItem",
-            question,
+            query,
             port: port,
             timeoutMilliseconds: 500
         )
-        guard case .success(let answer) = result else { return nil }
-        // Before its replica is there, a region knows no such table.
-        guard answer.status == 200 else { return self.state == .making ? .null : nil }
-        return answer.json?["Item"]?["value"]?["S"] ?? .null
+        guard case .success(let response) = result else { return nil }
+        // A region does not know the table until its replica exists.
+        guard response.status == 200 else { return self.state == .creating ? .null : nil }
+        return response.json?["Item"]?["value"]?["S"] ?? .null
     }
 
-    private func leave() {
-        guard !self.isLeaving else { return }
-        self.isLeaving = true
+    private func deleteTable() {
+        guard !self.isDeleting else { return }
+        self.isDeleting = true
         MainLoop.start {
             for region in self.regions {
-                // Where a region cannot be reached, the next look finds the table again.
-                _ = try? await self.tables.ask(
+                // If a region is unreachable, a later poll finds the table and retries.
+                _ = try? await self.tables.call(
                     "DeleteTable",
                     ["TableName": .string(Self.table)],
                     in: region
                 )
             }
             await self.loop.sleep(milliseconds: 5_000)
-            self.isLeaving = false
+            self.isDeleting = false
         }
     }
 }

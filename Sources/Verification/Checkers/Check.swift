@@ -14,7 +14,7 @@ public enum Check: String, CaseIterable, Sendable {
     case decisions
     case ties
     case replicasAgree = "replicas-agree"
-    case oneStamp = "one-stamp"
+    case oneTimestamp = "one-stamp"
     case conflicts
 
     case readYourWrites = "read-your-writes"
@@ -35,7 +35,7 @@ public enum Check: String, CaseIterable, Sendable {
         case .linearizability, .acrossRegions, .sameOrder: .linearizable
         case .transactions: .transactions
         case .convergence, .rightWinner, .nothingLost, .monotoneReplicas, .noResurrection,
-            .decisions, .ties, .replicasAgree, .oneStamp, .conflicts:
+            .decisions, .ties, .replicasAgree, .oneTimestamp, .conflicts:
             .lww
         case .readYourWrites, .monotonicReads, .monotonicWrites, .writesFollowReads: .sessions
         case .pages: .pages
@@ -43,8 +43,8 @@ public enum Check: String, CaseIterable, Sendable {
         }
     }
 
-    /// What it asks of the history, in one sentence.
-    public var question: String {
+    /// The property that the check verifies, in one sentence.
+    public var requirement: String {
         switch self {
         case .linearizability:
             "each key must be linearizable within its region"
@@ -61,7 +61,7 @@ public enum Check: String, CaseIterable, Sendable {
         case .decisions: "each conflict must be resolved by comparing the two timestamps"
         case .ties: "on equal timestamps the region with the higher rank must win everywhere"
         case .replicasAgree: "a region's replicas must apply the same version at each log position"
-        case .oneStamp: "a write must have the same timestamp everywhere"
+        case .oneTimestamp: "a write must have the same timestamp everywhere"
         case .conflicts:
             "lists the writes that lost a conflict; DynamoDB allows this, so it is not a failure"
         case .readYourWrites: "a client must read its own earlier write, or a newer one"
@@ -74,21 +74,21 @@ public enum Check: String, CaseIterable, Sendable {
         }
     }
 
-    /// Whether it looks at nothing but what replicas hold at the end.
+    /// Whether the check depends on the replicas' final states.
     var needsFinals: Bool { self == .convergence || self == .rightWinner || self == .nothingLost }
 
-    /// Whether it asks what only a strong table promises.
-    var isOfStrongTables: Bool { self == .acrossRegions || self == .sameOrder }
+    /// Whether the check verifies a guarantee that only MRSC tables give.
+    var isStrongTableOnly: Bool { self == .acrossRegions || self == .sameOrder }
 
-    /// What ``CheckResult/judged`` counts.
+    /// The unit that ``CheckResult/judged`` counts.
     public var subject: String {
         switch self {
-        // Each region's copy of a key is judged for itself.
+        // Each region's copy of a key is checked separately.
         case .linearizability: "keys by region"
         case .transactions: "transactions"
         case .acrossRegions, .sameOrder, .convergence, .rightWinner, .noResurrection, .conflicts:
             "keys"
-        case .nothingLost, .oneStamp, .monotonicWrites, .writesFollowReads: "writes"
+        case .nothingLost, .oneTimestamp, .monotonicWrites, .writesFollowReads: "writes"
         case .monotoneReplicas, .decisions, .ties, .replicasAgree: "decisions"
         case .readYourWrites, .monotonicReads, .staleness: "reads"
         case .pages: "pages"
@@ -98,19 +98,19 @@ public enum Check: String, CaseIterable, Sendable {
 
 /// Which checks to run, how strictly, and at what cost.
 public struct CheckPlan: Sendable {
-    /// Nil for all that the history's contents allow.
+    /// The checks to run, or nil for all that the history has data for.
     ///
-    /// A check that is named and has nothing to judge is left out, and unknown when none of those
-    /// named in its group has anything to judge.
+    /// A named check without data is omitted. It is inconclusive if no named check in its group has
+    /// data.
     public var checks: [Check]?
-    /// The greatest staleness that is good; nil only measures.
+    /// The maximum staleness that passes, or nil to measure only.
     public var stalenessMax: UInt64?
     /// Sessions hold for eventually consistent reads and across regions, too.
     ///
     /// DynamoDB promises them for strongly consistent reads in the region of the write only.
     public var isStrict = false
-    /// Every table is asked what a strong one promises, whatever the history says of it.
-    public var takesAllForStrong = false
+    /// Whether to check MRSC guarantees on every table, regardless of its recorded mode.
+    public var treatsAllAsStrong = false
     /// How many steps the search for a linear order may take for one key.
     public var stepsMax = 20_000_000
     /// How many configurations it may remember for one key, at 32 bytes each.

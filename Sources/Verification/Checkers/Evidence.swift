@@ -7,19 +7,19 @@ public enum Outcome: UInt8, Sendable {
     case conditionFailed
     /// It did not happen.
     case failed
-    /// Nobody knows; it may still happen.
+    /// The outcome is unknown, and the operation may still take effect.
     case open
 }
 
-/// A request, or a part of a transaction, with what its client was told.
+/// A request, or a part of a transaction, with the response that its client received.
 ///
-/// A long history has millions: the fields lie so that one takes 80 bytes.
+/// A long history has millions, so the fields are ordered to fit in 80 bytes.
 public struct Operation: Sendable {
     public var id: UInt64
     public var invokedAt: HistoryTime
-    /// The end of time while the operation is open.
+    /// The completion time, or `.max` while the operation is open.
     public var returnedAt: HistoryTime = .max
-    public var stamp: HistoryStamp?
+    public var timestamp: HistoryTimestamp?
     public var client: UInt32
     /// Positions in the order of events: `a.returned < b.invoked` if a was over before b began.
     public var invoked: UInt32
@@ -29,10 +29,10 @@ public struct Operation: Sendable {
     public var kind: OperationKind
     public var region: RegionRank
     public var isConsistent: Bool
-    /// What a read returned, a write replaced, or a condition saw.
-    public var seen: Observed = .unknown
-    /// It was read with a page, whose id it has.
-    public var isOfPage = false
+    /// The value that a read returned, a write replaced or a condition saw.
+    public var seen: ObservedValue = .unknown
+    /// Whether this read is part of a Query or Scan page, whose id it shares.
+    public var isPageRead = false
     public var outcome: Outcome = .open
     /// The client got no response, even if the gateway recorded the node's.
     public var isUnacknowledged = false
@@ -44,58 +44,57 @@ public struct Operation: Sendable {
     var mayHaveWritten: Bool { self.kind.isWrite && (self.outcome == .ok || self.outcome == .open) }
 
     /// It certainly did not happen.
-    var isRefused: Bool { self.outcome == .failed || self.outcome == .conditionFailed }
+    var isRejected: Bool { self.outcome == .failed || self.outcome == .conditionFailed }
 
     /// A delete that found nothing, and so changed nothing.
-    var isIdleDelete: Bool { self.kind == .delete && self.outcome == .ok && self.seen == .nothing }
+    var isNoOpDelete: Bool { self.kind == .delete && self.outcome == .ok && self.seen == .nothing }
 
-    /// It belongs to a transaction.
-    var isPart: Bool { self.transaction != .max }
+    var isInTransaction: Bool { self.transaction != .max }
 }
 
-/// A replica's decision with its place in the order of events.
-@dynamicMemberLookup public struct Applied: Sendable {
-    private var application: Application
+/// A replica's decision to apply or skip a version, with its position in event order.
+@dynamicMemberLookup public struct AppliedRecord: Sendable {
+    private var application: ApplyEvent
     public var rank: UInt32
 
-    init(_ application: Application, rank: UInt32) {
+    init(_ application: ApplyEvent, rank: UInt32) {
         self.application = application
         self.rank = rank
     }
 
-    public subscript<Value>(dynamicMember path: WritableKeyPath<Application, Value>) -> Value {
+    public subscript<Value>(dynamicMember path: WritableKeyPath<ApplyEvent, Value>) -> Value {
         get { self.application[keyPath: path] }
         set { self.application[keyPath: path] = newValue }
     }
 }
 
-/// Why events do not make a history.
+/// The reason why a sequence of events is not a well-formed history.
 public struct EvidenceError: Error, Equatable, Sendable {
     public var message: String
 }
 
-/// Events matched and filed, as the checkers read them.
+/// The checkers' input: a history's events, with requests matched to their responses.
 ///
-/// Takes events one at a time, so that a file need not be in memory twice.
+/// Events are added one at a time, so that a file need not be in memory twice.
 public struct Evidence: Sendable {
     public internal(set) var operations: [Operation] = []
-    public internal(set) var applied: [Applied] = []
+    public internal(set) var applied: [AppliedRecord] = []
     public internal(set) var finals: [FinalState] = []
     var pages = PageLog()
-    /// By the ids of their first parts, in the order of their appearance.
+    /// The id of each transaction's first operation, in order of appearance.
     private(set) var transactions: [UInt64] = []
-    private var transactionPlaces: [UInt64: UInt32] = [:]
-    /// Tables that regions got, with positions in the order of events.
-    public internal(set) var births: [(table: TableBirth, rank: UInt32)] = []
+    private var transactionIndexes: [UInt64: UInt32] = [:]
+    /// The creation of each table replica, with its position in event order.
+    public internal(set) var creations: [(table: TableCreationEvent, rank: UInt32)] = []
     var disassociations: [ReplicaDisassociation] = []
-    /// What the history says of it, when it ends without final states.
-    private(set) var whyWithoutFinals: String?
+    /// The recorded reason why the history ends without final states.
+    private(set) var missingFinalsReason: String?
     public var pageCount: Int { self.pages.pages.count }
     /// The time of the first event; texts count from it.
     public private(set) var startsAt: HistoryTime = 0
-    /// Items may have been there before the history began: nobody was watching.
+    /// Whether items may have existed before recording began.
     let allowsEarlierItems: Bool
-    /// Whether decisions have a place among the operations.
+    /// Whether apply records can be ordered relative to operations.
     private(set) var hasRanks = true
     private var open: [UInt64: UInt32] = [:]
     private var events: UInt32 = 0
@@ -105,7 +104,7 @@ public struct Evidence: Sendable {
 
     public init(host: HistoryHost) { self.allowsEarlierItems = host == .gateway }
 
-    /// - Throws: that an answer has no question, or that two requests share an id.
+    /// - Throws: If a response has no request, or two requests share an id.
     public init(_ history: History) throws(EvidenceError) {
         self.init(host: history.header.host)
         for event in history.events { try self.add(event, history.names) }
@@ -115,50 +114,50 @@ public struct Evidence: Sendable {
         guard self.events < .max - 1 else { throw EvidenceError(message: "too many events") }
         switch event {
         case .invoke(let invocation):
-            self.tick(invocation.time)
-            try self.invoke(invocation)
+            self.countEvent(invocation.time)
+            try self.addInvocation(invocation)
         case .ok(let completion):
-            self.tick(completion.time)
-            let index = try self.close(completion.id, at: completion.time)
+            self.countEvent(completion.time)
+            let index = try self.completeOperation(completion.id, at: completion.time)
             self.operations[index].outcome = .ok
-            self.operations[index].stamp = completion.stamp
+            self.operations[index].timestamp = completion.timestamp
             self.operations[index].seen =
                 self.operations[index].kind.isWrite ? completion.previous : completion.write
-        case .ask(let request):
-            self.tick(request.time)
-            try self.pages.ask(request, at: self.events)
+        case .pageRequest(let request):
+            self.countEvent(request.time)
+            try self.pages.addRequest(request, at: self.events)
         case .row(let row): try self.pages.add(row)
         case .page(let end):
-            self.tick(end.time)
-            try self.pages.end(end, at: self.events)
+            self.countEvent(end.time)
+            try self.pages.completePage(end, at: self.events)
         case .settled(let time):
-            self.tick(time)
+            self.countEvent(time)
             self.pages.settled.append((time, self.events))
-        case .fail(let refusal):
-            self.tick(refusal.time)
-            if self.pages.lost(refusal.id) { return }
-            let index = try self.close(refusal.id, at: refusal.time)
-            let isCondition = self.isConditionFailed(refusal.error, names)
+        case .fail(let rejection):
+            self.countEvent(rejection.time)
+            if self.pages.abandonRequest(rejection.id) { return }
+            let index = try self.completeOperation(rejection.id, at: rejection.time)
+            let isCondition = self.isConditionFailed(rejection.error, names)
             self.operations[index].outcome = isCondition ? .conditionFailed : .failed
-            self.operations[index].seen = refusal.previous
-        case .info(let doubt):
-            self.tick(doubt.time)
-            if self.pages.lost(doubt.id) { return }
-            guard self.open.removeValue(forKey: doubt.id) != nil else {
-                throw self.notOpen(doubt.id)
+            self.operations[index].seen = rejection.previous
+        case .info(let info):
+            self.countEvent(info.time)
+            if self.pages.abandonRequest(info.id) { return }
+            guard self.open.removeValue(forKey: info.id) != nil else {
+                throw self.notInFlightError(info.id)
             }
-        case .table(let birth):
-            self.tick(birth.time)
-            self.births.append((birth, self.events))
+        case .table(let creation):
+            self.countEvent(creation.time)
+            self.creations.append((creation, self.events))
         case .disassociate(let request): self.disassociations.append(request)
         case .apply(let application):
-            if let time = application.time { self.tick(time) } else { self.events += 1 }
-            self.applied.append(Applied(application, rank: self.events))
+            if let time = application.time { self.countEvent(time) } else { self.events += 1 }
+            self.applied.append(AppliedRecord(application, rank: self.events))
         case .final(let state): self.finals.append(state)
-        case .note(let remark):
-            let text = names.display(remark.text)
-            if text.hasPrefix(Self.lackOfFinals) { self.whyWithoutFinals = text }
-        case .unheard(let departure), .left(let departure): self.markUnacknowledged(departure.id)
+        case .note(let note):
+            let text = names.display(note.text)
+            if text.hasPrefix(Self.missingFinalsPrefix) { self.missingFinalsReason = text }
+        case .responseDropped(let departure), .abandoned(let departure): self.markUnacknowledged(departure.id)
         case .delivery, .fault, .heal: break
         }
     }
@@ -176,10 +175,10 @@ public struct Evidence: Sendable {
         }
     }
 
-    /// How the note begins by which a gateway tells why there are no final states.
-    private static let lackOfFinals = "without final states: "
+    /// The prefix of the note in which a gateway explains why there are no final states.
+    private static let missingFinalsPrefix = "without final states: "
 
-    private mutating func tick(_ time: HistoryTime) {
+    private mutating func countEvent(_ time: HistoryTime) {
         if self.events == 0 { self.startsAt = time }
         self.events += 1
         if time < self.latest { self.isOrdered = false }
@@ -187,7 +186,7 @@ public struct Evidence: Sendable {
         self.startsAt = min(self.startsAt, time)
     }
 
-    private mutating func invoke(_ invocation: Invocation) throws(EvidenceError) {
+    private mutating func addInvocation(_ invocation: Invocation) throws(EvidenceError) {
         let index = UInt32(self.operations.count)
         guard self.open.updateValue(index, forKey: invocation.id) == nil else {
             throw EvidenceError(message: "operation \(invocation.id) is invoked twice")
@@ -204,85 +203,86 @@ public struct Evidence: Sendable {
                 region: invocation.region,
                 isConsistent: invocation.isConsistent,
                 condition: invocation.condition,
-                transaction: invocation.transaction.map { self.place(ofTransaction: $0) } ?? .max
+                transaction: invocation.transaction.map { self.index(ofTransaction: $0) } ?? .max
             )
         )
     }
 
-    private mutating func place(ofTransaction first: UInt64) -> UInt32 {
-        if let known = self.transactionPlaces[first] { return known }
-        let place = UInt32(self.transactions.count)
+    private mutating func index(ofTransaction first: UInt64) -> UInt32 {
+        if let known = self.transactionIndexes[first] { return known }
+        let index = UInt32(self.transactions.count)
         self.transactions.append(first)
-        self.transactionPlaces[first] = place
-        return place
+        self.transactionIndexes[first] = index
+        return index
     }
 
-    private mutating func close(_ id: UInt64, at time: HistoryTime) throws(EvidenceError) -> Int {
-        guard let index = self.open.removeValue(forKey: id) else { throw self.notOpen(id) }
+    private mutating func completeOperation(_ id: UInt64, at time: HistoryTime) throws(EvidenceError) -> Int {
+        guard let index = self.open.removeValue(forKey: id) else { throw self.notInFlightError(id) }
         self.operations[Int(index)].returnedAt = time
         self.operations[Int(index)].returned = self.events
         return Int(index)
     }
 
-    private func notOpen(_ id: UInt64) -> EvidenceError {
+    private func notInFlightError(_ id: UInt64) -> EvidenceError {
         EvidenceError(message: "operation \(id) completes but is not in flight")
     }
 
     /// The error's text is compared once.
     private mutating func isConditionFailed(_ error: TextName, _ names: HistoryNames) -> Bool {
         if let known = self.conditionFailed { return known == error }
-        let isIt = names.bytes(of: error).elementsEqual(Refusal.conditionFailed.utf8)
+        let isIt = names.bytes(of: error).elementsEqual(FailedOperation.conditionFailed.utf8)
         if isIt { self.conditionFailed = error }
         return isIt
     }
 
-    /// Orders events by time when they did not come so, as from several files; equal times stay
-    /// as they came.
-    mutating func order() {
+    /// Sorts events by time if they arrived out of order, as from several files.
+    ///
+    /// The sort is stable.
+    mutating func sortByTime() {
         guard !self.isOrdered else { return }
         self.isOrdered = true
-        var moments: [Moment] = []
-        moments.reserveCapacity(self.operations.count * 2 + self.applied.count)
+        var timedEvents: [TimedEvent] = []
+        timedEvents.reserveCapacity(self.operations.count * 2 + self.applied.count)
         for (index, operation) in self.operations.enumerated() {
-            moments.append((operation.invokedAt, operation.invoked, index, .invoked))
+            timedEvents.append((operation.invokedAt, operation.invoked, index, .invoked))
             guard operation.returned != .max else { continue }
-            moments.append((operation.returnedAt, operation.returned, index, .returned))
+            timedEvents.append((operation.returnedAt, operation.returned, index, .returned))
         }
         for (index, record) in self.applied.enumerated() {
             self.hasRanks = self.hasRanks && record.time != nil
-            // At the end of time when it is not known.
-            moments.append((record.time ?? .max, record.rank, index, .applied))
+            // A record without a time sorts last.
+            timedEvents.append((record.time ?? .max, record.rank, index, .applied))
         }
         for (index, page) in self.pages.pages.enumerated() {
-            moments.append((page.request.time, page.asked, index, .asked))
-            guard page.isThere else { continue }
-            moments.append((page.answeredAt, page.answered, index, .answered))
+            timedEvents.append((page.request.time, page.requested, index, .requested))
+            guard page.isReceived else { continue }
+            timedEvents.append((page.respondedAt, page.responded, index, .responded))
         }
         for (index, rest) in self.pages.settled.enumerated() {
-            moments.append((rest.time, rest.rank, index, .settled))
+            timedEvents.append((rest.time, rest.rank, index, .settled))
         }
-        for (index, birth) in self.births.enumerated() {
-            moments.append((birth.table.time, birth.rank, index, .born))
+        for (index, creation) in self.creations.enumerated() {
+            timedEvents.append((creation.table.time, creation.rank, index, .created))
         }
-        moments.sort { ($0.time, $0.rank) < ($1.time, $1.rank) }
-        for (rank, moment) in moments.enumerated() {
+        timedEvents.sort { ($0.time, $0.rank) < ($1.time, $1.rank) }
+        for (rank, event) in timedEvents.enumerated() {
             let rank = UInt32(rank) + 1
-            switch moment.kind {
-            case .invoked: self.operations[moment.index].invoked = rank
-            case .returned: self.operations[moment.index].returned = rank
-            case .applied: self.applied[moment.index].rank = rank
-            case .asked: self.pages.pages[moment.index].asked = rank
-            case .answered: self.pages.pages[moment.index].answered = rank
-            case .settled: self.pages.settled[moment.index].rank = rank
-            case .born: self.births[moment.index].rank = rank
+            switch event.kind {
+            case .invoked: self.operations[event.index].invoked = rank
+            case .returned: self.operations[event.index].returned = rank
+            case .applied: self.applied[event.index].rank = rank
+            case .requested: self.pages.pages[event.index].requested = rank
+            case .responded: self.pages.pages[event.index].responded = rank
+            case .settled: self.pages.settled[event.index].rank = rank
+            case .created: self.creations[event.index].rank = rank
             }
         }
-        self.births.sort { $0.rank < $1.rank }
+        self.creations.sort { $0.rank < $1.rank }
         self.operations.sort { $0.invoked < $1.invoked }
         self.applied.sort { $0.rank < $1.rank }
     }
 
-    /// Adds operations that are in the order of their invocation, as those are that are there.
+    /// Merges in more operations, which must also be sorted by invocation.
     mutating func merge(_ others: [Operation]) {
         var merged: [Operation] = []
         merged.reserveCapacity(self.operations.count + others.count)
@@ -297,14 +297,14 @@ public struct Evidence: Sendable {
         self.operations = merged + others[next...]
     }
 
-    private enum Event { case invoked, returned, applied, asked, answered, settled, born }
-    private typealias Moment = (time: HistoryTime, rank: UInt32, index: Int, kind: Event)
+    private enum Event { case invoked, returned, applied, requested, responded, settled, created }
+    private typealias TimedEvent = (time: HistoryTime, rank: UInt32, index: Int, kind: Event)
 
-    /// Names versions that a replica could not name by the operations that have their stamps.
+    /// Gives each unnamed version the name of the write that has its timestamp.
     ///
-    /// A gateway's clients need not name their writes, and an update may leave an older name in the
-    /// item: there stamps decide.
-    mutating func nameVersions() {
+    /// In a gateway's history timestamps always decide, because clients need not name their writes
+    /// and an update may leave an older name in the item.
+    mutating func resolveWriteNames() {
         let isLoose = self.allowsEarlierItems
         let isNeeded =
             isLoose || self.applied.contains { $0.write == .unknown }
@@ -312,18 +312,18 @@ public struct Evidence: Sendable {
         guard isNeeded else { return }
         var makers: [Version: WriteName] = [:]
         for operation in self.operations {
-            guard let write = operation.write, let stamp = operation.stamp else { continue }
-            makers[Version(key: operation.key, stamp: stamp)] = write
+            guard let write = operation.write, let timestamp = operation.timestamp else { continue }
+            makers[Version(key: operation.key, timestamp: timestamp)] = write
         }
         for (index, record) in self.applied.enumerated()
         where isLoose || record.write == .unknown {
-            let version = Version(key: record.key, stamp: record.stamp)
+            let version = Version(key: record.key, timestamp: record.timestamp)
             guard let write = makers[version] else { continue }
             self.applied[index].write = .write(write)
         }
         for (index, state) in self.finals.enumerated() where isLoose || state.write == .unknown {
-            guard let stamp = state.stamp,
-                let write = makers[Version(key: state.key, stamp: stamp)]
+            guard let timestamp = state.timestamp,
+                let write = makers[Version(key: state.key, timestamp: timestamp)]
             else { continue }
             self.finals[index].write = .write(write)
         }
@@ -331,6 +331,6 @@ public struct Evidence: Sendable {
 
     private struct Version: Hashable {
         var key: KeyName
-        var stamp: HistoryStamp
+        var timestamp: HistoryTimestamp
     }
 }

@@ -6,7 +6,7 @@ public import History
 /// joins the group of its source. A history does not show a rollback, so a region that stayed after
 /// all is still judged apart.
 public struct ReplicationGroups: Sendable {
-    private struct Move {
+    private struct GroupChange {
         var time: HistoryTime
         var group: Int
         /// Whether the region starts with a new, empty replica.
@@ -14,7 +14,7 @@ public struct ReplicationGroups: Sendable {
     }
 
     /// Each region's moves, by rank and in the order of time.
-    private var moves: [[Move]]
+    private var moves: [[GroupChange]]
 
     /// Returns the groups of the tables that had a disassociation, by table number.
     static func all(in evidence: Evidence, regions: Int) -> [UInt32: ReplicationGroups] {
@@ -23,15 +23,15 @@ public struct ReplicationGroups: Sendable {
             ($0.table.number, Int($0.region), $0.time, nil)
         }
         let tables = Set(changes.map(\.table))
-        for (birth, _) in evidence.births
-        where birth.origin != nil && tables.contains(birth.table.number) {
-            changes.append((birth.table.number, Int(birth.region), birth.time, birth.origin))
+        for (creation, _) in evidence.creations
+        where creation.origin != nil && tables.contains(creation.table.number) {
+            changes.append((creation.table.number, Int(creation.region), creation.time, creation.origin))
         }
         let undivided = ReplicationGroups(moves: Array(repeating: [], count: regions))
         var all: [UInt32: ReplicationGroups] = [:]
         for (number, change) in changes.sorted(by: { $0.time < $1.time }).enumerated() {
             let joined = change.source.map { all[change.table]?.group(of: $0) ?? 0 }
-            let move = Move(time: change.time, group: joined ?? number + 1, isNew: joined != nil)
+            let move = GroupChange(time: change.time, group: joined ?? number + 1, isNew: joined != nil)
             all[change.table, default: undivided].moves[change.region].append(move)
         }
         return all
@@ -47,7 +47,7 @@ public struct ReplicationGroups: Sendable {
 
     private func group(of region: RegionRank, at time: HistoryTime = .max) -> Int {
         let moves = self.moves[Int(region)]
-        let count = moves.end { $0.time <= time }
+        let count = moves.partitionPoint { $0.time <= time }
         return count == 0 ? 0 : moves[count - 1].group
     }
 
@@ -56,11 +56,11 @@ public struct ReplicationGroups: Sendable {
         -> Bool
     {
         self.group(of: source, at: time) == self.group(of: region)
-            || self.shares(source, since: time, with: region)
+            || self.sharesGroup(source, since: time, with: region)
     }
 
     /// Whether the replica that `source` had at `time` ends in the same group as `region`.
-    func shares(_ source: RegionRank, since time: HistoryTime, with region: RegionRank) -> Bool {
+    func sharesGroup(_ source: RegionRank, since time: HistoryTime, with region: RegionRank) -> Bool {
         self.group(of: source) == self.group(of: region)
             && self.moves[Int(source)].last(where: \.isNew)?.time ?? 0 <= time
     }

@@ -1,15 +1,12 @@
-/// What a checker says about a history, and why.
+/// A checker's result for a history.
 ///
-///     let report = Judge.judge(history)                       // all that the history allows
-///     let report = Judge.judge(history, CheckPlan(checks: [.linearizability]))
-///     if case .invalid(let counterexample) = report.verdict { show(counterexample.text) }
-///
-/// Three values: a search that ran out of its budget says so and is never taken for a pass. The
-/// checkers know histories only; they share no code with what they judge.
+/// ``HistoryChecker`` returns verdicts in a ``CheckReport``. A search that exhausts its budget
+/// yields `unknown` and never passes. The checkers read only histories and share no code with the
+/// system under test.
 public enum Verdict: Equatable, Sendable {
     case valid
     case invalid(Counterexample)
-    /// Neither, and why.
+    /// The check was inconclusive for this reason.
     case unknown(String)
 
     public var isValid: Bool { self == .valid }
@@ -18,7 +15,8 @@ public enum Verdict: Equatable, Sendable {
         if case .invalid = self { true } else { false }
     }
 
-    /// The verdict about both: wrong beats unknown beats good, the former of two alike stays.
+    /// Combines two verdicts: invalid outranks unknown, which outranks valid, and ties keep the
+    /// first.
     public func combined(with other: Verdict) -> Verdict {
         switch (self, other) {
         case (.invalid, _): self
@@ -29,7 +27,7 @@ public enum Verdict: Equatable, Sendable {
     }
 }
 
-/// Few events that cannot all be, in plain text.
+/// A small set of events that contradict each other, as text.
 public struct Counterexample: Equatable, Sendable {
     /// One sentence.
     public var summary: String
@@ -46,8 +44,8 @@ public struct Counterexample: Equatable, Sendable {
     }
 }
 
-/// A number that a check found on its way.
-public struct Figure: Equatable, Sendable {
+/// A named number that a check measured.
+public struct CheckMetric: Equatable, Sendable {
     public enum Unit: Sendable { case count, nanoseconds }
 
     public var name: String
@@ -67,51 +65,51 @@ public struct Figure: Equatable, Sendable {
     }
 }
 
-/// What one check found.
+/// The result of one check.
 public struct CheckResult: Equatable, Sendable {
     public var check: Check
     public var verdict: Verdict = .valid
     /// How many of the check's subjects were judged: keys, decisions, reads, as ``Check/subject``.
     public var judged = 0
-    /// How many were found wrong; the verdict tells of one.
+    /// The number of violations, of which the verdict describes one.
     public var violations = 0
-    public var figures: [Figure] = []
-    /// Things that are legal and worth knowing, such as conflicts; at most ``listedMax``.
-    public var listed: [String] = []
-    /// There were more.
-    public internal(set) var isCut = false
+    public var metrics: [CheckMetric] = []
+    /// Permitted but notable events, such as conflicts, up to ``noticesMax``.
+    public var notices: [String] = []
+    /// Whether further notices were dropped.
+    public internal(set) var isTruncated = false
 
-    public static let listedMax = 20
+    public static let noticesMax = 20
 
     public init(_ check: Check) { self.check = check }
 
-    public func figure(_ name: String) -> UInt64? { self.figures.first { $0.name == name }?.value }
+    public func metric(_ name: String) -> UInt64? { self.metrics.first { $0.name == name }?.value }
 
     /// Counts a violation; the counterexample with the fewest lines is kept.
-    mutating func violate(_ summary: String, _ lines: [String]) {
+    mutating func recordViolation(_ summary: String, _ lines: [String]) {
         self.violations += 1
         if case .invalid(let known) = self.verdict, known.lines.count <= lines.count { return }
         self.verdict = .invalid(Counterexample(summary, lines))
     }
 
-    mutating func list(_ line: @autoclosure () -> String) {
-        if self.listed.count < Self.listedMax {
-            self.listed.append(line())
+    mutating func addNotice(_ line: @autoclosure () -> String) {
+        if self.notices.count < Self.noticesMax {
+            self.notices.append(line())
         } else {
-            self.isCut = true
+            self.isTruncated = true
         }
     }
 }
 
-/// What all checks of a plan found.
+/// The results of all checks in a plan.
 public struct CheckReport: Equatable, Sendable {
     public var results: [CheckResult]
     /// Checks without a result, because no final states are there to judge.
-    public var leftOut: [Check] = []
+    public var skipped: [Check] = []
     /// Acknowledged writes that another version overwrote; nil if conflicts were not checked.
     var lostToConflicts: Int?
 
-    /// Wrong if one check is, else unknown if one is.
+    /// The worst verdict of all checks.
     public var verdict: Verdict { self.results.reduce(.valid) { $0.combined(with: $1.verdict) } }
 
     public subscript(check: Check) -> CheckResult? { self.results.first { $0.check == check } }
@@ -128,14 +126,14 @@ public struct CheckReport: Equatable, Sendable {
             + "table the last writer wins."
     }
 
-    /// What the verdict means, and what it does not speak of.
+    /// A summary of the verdict that names any checks it does not cover.
     public var conclusion: String {
         let names = { (checks: [Check]) in checks.map(\.rawValue).joined(separator: ", ") }
         switch self.verdict {
-        case .valid where self.leftOut.isEmpty: return "all checks passed"
+        case .valid where self.skipped.isEmpty: return "all checks passed"
         case .valid:
             return "all checks that ran passed; skipped because the files have no final states: "
-                + names(self.leftOut)
+                + names(self.skipped)
         case .invalid:
             return "violations of " + names(self.results.filter(\.verdict.isInvalid).map(\.check))
         case .unknown:

@@ -33,7 +33,7 @@ struct Availability {
         var all = 0
         var failed = 0
 
-        var isFailing: Bool { !Availability.isEnough(self.all - self.failed, of: self.all) }
+        var isFailing: Bool { !Availability.meetsTarget(self.all - self.failed, of: self.all) }
         var isDown: Bool { self.failed * 2 > self.all }
     }
 
@@ -49,13 +49,13 @@ struct Availability {
     }
 
     /// Returns whether at least 99% of requests were good.
-    static func isEnough(_ good: Int, of all: Int) -> Bool { good * 100 >= all * 99 }
+    static func meetsTarget(_ good: Int, of all: Int) -> Bool { good * 100 >= all * 99 }
 
     /// Returns the start of the next request if it continues this request's failure.
     ///
     /// A pause between two consecutive failures is retry backoff, and so part of the outage. Every
     /// other pause is idle time, including one that leads from an earlier fault into a new one.
-    func failedRetry(of index: Int, in attempts: [Attempt]) -> HistoryTime? {
+    func failedRetry(of index: Int, in attempts: [ClientAttempt]) -> HistoryTime? {
         guard index + 1 < attempts.count else { return nil }
         let (attempt, next) = (attempts[index], attempts[index + 1])
         guard !attempt.isGood, !next.isGood, attempt.end < next.start,
@@ -65,7 +65,7 @@ struct Availability {
     }
 
     /// Marks the intervals in which most requests failed, and the failing intervals next to them.
-    func down(_ attempts: [Attempt]) -> [Bool] {
+    func downIntervals(_ attempts: [ClientAttempt]) -> [Bool] {
         let tallies = self.tallies(attempts)
         let isDown = self.bins.map { bin in tallies.contains { $0[bin].isDown } }
         return self.bins.map { bin in
@@ -76,13 +76,13 @@ struct Availability {
     }
 
     /// Marks the intervals that are down or degraded.
-    func impaired(_ attempts: [Attempt]) -> [Bool] {
+    func impairedIntervals(_ attempts: [ClientAttempt]) -> [Bool] {
         let tallies = self.tallies(attempts)
         var marks = self.bins.map { _ in false }
         var previous: Int?
         for bin in self.bins where tallies.contains(where: { $0[bin].isFailing }) {
             let first = previous.flatMap { bin - $0 <= Self.gapBins ? $0 : nil } ?? bin
-            for place in first...bin { marks[place] = true }
+            for index in first...bin { marks[index] = true }
             previous = bin
         }
         return marks
@@ -106,12 +106,12 @@ struct Availability {
     private var bins: Range<Int> { 0..<Int(self.span.length / Self.bin) + 1 }
 
     /// Counts all requests, the reads and the writes by interval.
-    private func tallies(_ attempts: [Attempt]) -> [[Tally]] {
+    private func tallies(_ attempts: [ClientAttempt]) -> [[Tally]] {
         [attempts, attempts.filter(\.kind.isRead), attempts.filter { !$0.kind.isRead }]
             .map(self.tally)
     }
 
-    private func tally(_ attempts: [Attempt]) -> [Tally] {
+    private func tally(_ attempts: [ClientAttempt]) -> [Tally] {
         // Each entry first holds the difference from the previous interval.
         var tallies = [Tally](repeating: Tally(), count: self.bins.count + 1)
         let bin = { self.span.bin(of: $0, width: Self.bin) }
@@ -133,26 +133,23 @@ struct Availability {
         return tallies
     }
 
-    /// When an alarm would have gone off: fewer than 99 % of what clients learned within the last
-    /// second was good.
-    ///
-    /// - Returns: nil when it never does.
-    static func alarm(_ attempts: some Sequence<Attempt>, in span: Span) -> HistoryTime? {
-        // What was good in the second before counts against the first failures.
+    /// Returns the first time at which under 99 % of the last second's outcomes were good, if any.
+    static func detectionTime(_ attempts: some Sequence<ClientAttempt>, in span: Span) -> HistoryTime? {
+        // Successes in the preceding second offset the first failures.
         let known = attempts.filter { $0.knownAt + 1_000_000_000 >= span.from }
             .map { (time: $0.knownAt, isGood: $0.isGood) }
             .filter { $0.time <= span.until }
             .sorted { $0.time < $1.time }
         var first = 0
         var good = 0
-        for (index, answer) in known.enumerated() {
-            if answer.isGood { good += 1 }
-            while known[first].time + 1_000_000_000 < answer.time {
+        for (index, response) in known.enumerated() {
+            if response.isGood { good += 1 }
+            while known[first].time + 1_000_000_000 < response.time {
                 if known[first].isGood { good -= 1 }
                 first += 1
             }
-            guard !answer.isGood, answer.time >= span.from else { continue }
-            if !self.isEnough(good, of: index - first + 1) { return answer.time }
+            guard !response.isGood, response.time >= span.from else { continue }
+            if !self.meetsTarget(good, of: index - first + 1) { return response.time }
         }
         return nil
     }

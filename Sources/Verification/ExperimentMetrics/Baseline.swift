@@ -11,7 +11,7 @@ struct Baseline {
     /// The median duration of a success.
     let latency: HistoryTime
     /// The successes that the baseline consists of, in the order of their ends.
-    let successes: ArraySlice<Attempt>
+    let successes: ArraySlice<ClientAttempt>
 
     static let lengthMin: HistoryTime = 800_000_000
     private static let lengthMax: HistoryTime = 20_000_000_000
@@ -20,7 +20,7 @@ struct Baseline {
     /// Returns nil if the traffic was too short, sparse or irregular to have a normal rate.
     ///
     /// `successes` are in the order of their ends, and all ended before `fault`.
-    init?(_ successes: ArraySlice<Attempt>, fault: HistoryTime) {
+    init?(_ successes: ArraySlice<ClientAttempt>, fault: HistoryTime) {
         guard let first = successes.first?.end, fault - first >= Self.lengthMin else { return nil }
         var length = min(fault - first, Self.lengthMax)
         // A program may start slowly, or with a burst that fills its tables.

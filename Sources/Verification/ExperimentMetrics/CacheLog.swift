@@ -1,9 +1,9 @@
 public import History
 
-/// What clients of caches saw: a hit reaches no gateway, so that no record tells of it.
+/// The cache requests that clients made, kept separately because hits reach no gateway.
 public struct CacheLog: Sendable {
     /// A request to a cache that succeeded.
-    public struct Visit: Sendable {
+    public struct Access: Sendable {
         public enum Kind: Sendable { case write, hit, miss }
 
         public var kind: Kind
@@ -24,9 +24,9 @@ public struct CacheLog: Sendable {
         }
     }
 
-    /// In any order.
-    public var visits: [Visit] = []
-    /// When clients turned to another region, and to which.
+    /// The requests, in any order.
+    public var accesses: [Access] = []
+    /// The time and target region of each client failover.
     public var failovers: [(time: HistoryTime, region: RegionRank)] = []
 
     public init() {}

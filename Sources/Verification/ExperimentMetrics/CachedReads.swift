@@ -1,133 +1,134 @@
 import Checkers
 import History
 
-/// The reads that went to caches, each held against what its region's table had by then.
+/// Compares each cached read with the state of its region's table at that time.
 ///
-/// A hit is stale when a newer write had been acknowledged, and had reached that table, before the
-/// read began. So the lag of replication is not laid at the cache's door. Versions are known by
-/// the names in the items that clients got, and by the record: not by what a cache says of them.
+/// A hit is stale if a newer write had been acknowledged and had reached that table before the read
+/// began, so replication lag does not count against the cache. Versions are identified by the write
+/// names in the items and by the history, not by the cache.
 struct CachedReads: Sendable {
     struct Read: Sendable {
-        var visit: CacheLog.Visit
-        /// Since when the table could have told better; nil when it could not.
+        var access: CacheLog.Access
+        /// The time since which the table had a newer version, or nil if the read was fresh.
         var staleSince: HistoryTime?
 
-        var staleness: HistoryTime { self.staleSince.map { self.visit.span.from - $0 } ?? 0 }
+        var staleness: HistoryTime { self.staleSince.map { self.access.span.from - $0 } ?? 0 }
     }
 
     /// In the order of their starts.
     private(set) var reads: [Read] = []
     private let log: CacheLog
-    /// Hits and writes whose versions the record does not tell.
-    private var untold = 0
+    /// The number of hits and writes whose versions are not in the history.
+    private var unknownVersionCount = 0
 
-    private struct Place: Hashable {
+    private struct RegionalItem: Hashable {
         var item: String
         var region: RegionRank
     }
 
-    private typealias Version = (key: KeyName, stamp: HistoryStamp)
+    private typealias Version = (key: KeyName, timestamp: HistoryTimestamp)
 
-    init(_ log: CacheLog, _ file: CaseFile) {
+    init(_ log: CacheLog, _ file: HistoryIndex) {
         self.log = log
-        guard !log.visits.isEmpty else { return }
+        guard !log.accesses.isEmpty else { return }
         let versions = Self.versions(file)
         var writes: [String: [(version: Version, acknowledged: HistoryTime)]] = [:]
-        for visit in log.visits where visit.kind == .write {
-            guard let version = visit.write.flatMap({ versions[$0] }) else {
-                self.untold += 1
+        for access in log.accesses where access.kind == .write {
+            guard let version = access.write.flatMap({ versions[$0] }) else {
+                self.unknownVersionCount += 1
                 continue
             }
-            writes[visit.item, default: []].append((version, visit.span.until))
+            writes[access.item, default: []].append((version, access.span.until))
         }
-        var news: [Place: Earliest] = [:]
-        for visit in log.visits.sorted(by: { $0.span.from < $1.span.from })
-        where visit.kind != .write {
-            self.reads.append(Read(visit: visit))
-            guard visit.kind == .hit, let made = writes[visit.item] else { continue }
-            let seen = visit.write.flatMap { versions[$0]?.stamp }
-            guard seen != nil || visit.write == nil else {
-                self.untold += 1
+        var visibility: [RegionalItem: EarliestVersionTimes] = [:]
+        for access in log.accesses.sorted(by: { $0.span.from < $1.span.from })
+        where access.kind != .write {
+            self.reads.append(Read(access: access))
+            guard access.kind == .hit, let made = writes[access.item] else { continue }
+            let seen = access.write.flatMap { versions[$0]?.timestamp }
+            guard seen != nil || access.write == nil else {
+                self.unknownVersionCount += 1
                 continue
             }
-            let place = Place(item: visit.item, region: visit.region)
-            let known = news[place] ?? Self.news(of: made, in: visit.region, file)
-            news[place] = known
-            let since = known.time { stamp in seen.map { stamp <= $0 } ?? false }
-            if since < visit.span.from { self.reads[self.reads.count - 1].staleSince = since }
+            let slot = RegionalItem(item: access.item, region: access.region)
+            let known = visibility[slot] ?? Self.visibilityTimes(of: made, in: access.region, file)
+            visibility[slot] = known
+            let since = known.earliest { timestamp in seen.map { timestamp <= $0 } ?? false }
+            if since < access.span.from { self.reads[self.reads.count - 1].staleSince = since }
         }
     }
 
-    /// By the names of writes; not of those that made several, as in two tables.
-    private static func versions(_ file: CaseFile) -> [String: Version] {
+    /// Returns versions by write name, omitting names with several versions, as in two tables.
+    private static func versions(_ file: HistoryIndex) -> [String: Version] {
         var versions: [String: Version] = [:]
         var shared: [String] = []
         for operation in file.evidence.operations {
-            guard let write = operation.write, let stamp = file.stamp(of: operation) else {
+            guard let write = operation.write, let timestamp = file.timestamp(of: operation) else {
                 continue
             }
             let name = file.names.display(write)
-            let former = versions.updateValue((operation.key, stamp), forKey: name)
-            if let former, former != (operation.key, stamp) { shared.append(name) }
+            let former = versions.updateValue((operation.key, timestamp), forKey: name)
+            if let former, former != (operation.key, timestamp) { shared.append(name) }
         }
         for name in shared { versions[name] = nil }
         return versions
     }
 
     /// When each write of an item was both acknowledged and in a region's table.
-    private static func news(
+    private static func visibilityTimes(
         of writes: [(version: Version, acknowledged: HistoryTime)],
         in region: RegionRank,
-        _ file: CaseFile
-    ) -> Earliest {
+        _ file: HistoryIndex
+    ) -> EarliestVersionTimes {
         let applied = file.applied[Int(writes[0].version.key.number)].map(file.decision)
-        let held = Earliest(
-            applied.filter { $0.region == region }.map { ($0.stamp, $0.time ?? .max) }
+        let held = EarliestVersionTimes(
+            applied.filter { $0.region == region }.map { ($0.timestamp, $0.time ?? .max) }
         )
-        return Earliest(
+        return EarliestVersionTimes(
             writes.map { version, acknowledged in
-                (version.stamp, max(acknowledged, held.time { $0 < version.stamp }))
+                (version.timestamp, max(acknowledged, held.earliest { $0 < version.timestamp }))
             }
         )
     }
 
-    // MARK: Figures
+    // MARK: Metrics
 
-    func reading(of figure: Figure, in regions: [RegionRank]) -> Reading {
-        let reads = self.reads.filter { regions.contains($0.visit.region) }
+    func reading(of metric: ExperimentMetric, in regions: [RegionRank]) -> MetricReading {
+        let reads = self.reads.filter { regions.contains($0.access.region) }
         guard !reads.isEmpty else {
             return .unknown("the built-in load made no read through a cache")
         }
-        switch figure {
+        switch metric {
         case .hits:
-            let hits = reads.count { $0.visit.kind == .hit }
+            let hits = reads.count { $0.access.kind == .hit }
             return .known(UInt64(hits) * 1_000_000 / UInt64(reads.count))
-        case .staleReads: return self.asFarAsTold(UInt64(reads.count { $0.staleSince != nil }))
-        case .staleness: return self.asFarAsTold(reads.map(\.staleness).max() ?? 0)
-        default: return self.afterFailovers()
+        case .staleReads: return self.qualifiedReading(UInt64(reads.count { $0.staleSince != nil }))
+        case .staleness: return self.qualifiedReading(reads.map(\.staleness).max() ?? 0)
+        default: return self.stalenessAfterFailovers()
         }
     }
 
-    private func asFarAsTold(_ value: UInt64) -> Reading {
-        guard self.untold > 0 else { return .known(value) }
-        return .atLeast(value, "the recording has no versions for \(self.untold) requests")
+    private func qualifiedReading(_ value: UInt64) -> MetricReading {
+        guard self.unknownVersionCount > 0 else { return .known(value) }
+        return .atLeast(value, "the recording has no versions for \(self.unknownVersionCount) requests")
     }
 
-    /// It is over when each item that was served old has been read anew, or written, since.
-    private func afterFailovers() -> Reading {
+    /// Measures staleness after a failover, which ends once every stale item is refreshed or
+    /// written.
+    private func stalenessAfterFailovers() -> MetricReading {
         var longest: HistoryTime?
         var open = 0
         for (time, region) in self.log.failovers {
             var lastOld: [String: HistoryTime] = [:]
-            for read in self.reads where read.visit.region == region {
-                let start = read.visit.span.from
+            for read in self.reads where read.access.region == region {
+                let start = read.access.span.from
                 guard start >= time else { continue }
                 let isOld = read.staleSince ?? .max <= time
-                lastOld[read.visit.item] = isOld ? start : nil
+                lastOld[read.access.item] = isOld ? start : nil
                 longest = max(longest ?? 0, isOld ? start - time : 0)
             }
-            for visit in self.log.visits where visit.kind == .write && visit.region == region {
-                if visit.span.until > lastOld[visit.item] ?? .max { lastOld[visit.item] = nil }
+            for access in self.log.accesses where access.kind == .write && access.region == region {
+                if access.span.until > lastOld[access.item] ?? .max { lastOld[access.item] = nil }
             }
             open += lastOld.count
         }
@@ -135,24 +136,24 @@ struct CachedReads: Sendable {
         guard open == 0 else {
             return .atLeast(longest, "\(open) stale items were still being served at the end")
         }
-        return self.asFarAsTold(longest)
+        return self.qualifiedReading(longest)
     }
 }
 
-/// Versions with a time each: the earliest time of all from some version on.
-private struct Earliest {
-    private var entries: [(stamp: HistoryStamp, time: HistoryTime)]
+/// Finds the earliest time associated with a version or any newer one.
+private struct EarliestVersionTimes {
+    private var entries: [(timestamp: HistoryTimestamp, time: HistoryTime)]
 
-    init(_ entries: [(stamp: HistoryStamp, time: HistoryTime)]) {
-        self.entries = entries.sorted { $0.stamp < $1.stamp }
+    init(_ entries: [(timestamp: HistoryTimestamp, time: HistoryTime)]) {
+        self.entries = entries.sorted { $0.timestamp < $1.timestamp }
         for index in self.entries.indices.dropLast().reversed() {
             self.entries[index].time = min(self.entries[index].time, self.entries[index + 1].time)
         }
     }
 
-    /// The end of time when all are too old.
-    func time(without isTooOld: (HistoryStamp) -> Bool) -> HistoryTime {
-        let place = self.entries.end { isTooOld($0.stamp) }
-        return place < self.entries.count ? self.entries[place].time : .max
+    /// Returns the earliest time of the versions that are not too old, or `.max` if there is none.
+    func earliest(excluding isTooOld: (HistoryTimestamp) -> Bool) -> HistoryTime {
+        let slot = self.entries.partitionPoint { isTooOld($0.timestamp) }
+        return slot < self.entries.count ? self.entries[slot].time : .max
     }
 }

@@ -3,16 +3,16 @@ import History
 extension RunLog {
     private struct Change: Hashable {
         var key: KeyName
-        var stamp: HistoryStamp
+        var timestamp: HistoryTimestamp
     }
 
-    /// Changes that functions of triggers took more than once.
+    /// Counts the changes that trigger functions received more than once.
     ///
-    /// `undelivered` tells why more may follow; nil when everything was taken.
-    func deliveredTwice(since: HistoryTime, undelivered: String?) -> Reading {
+    /// `undelivered` is the reason why more may follow, or nil if everything was delivered.
+    func deliveredTwice(since: HistoryTime, undelivered: String?) -> MetricReading {
         var counts: [Change: Int] = [:]
         for delivery in self.deliveries where delivery.time >= since {
-            counts[Change(key: delivery.key, stamp: delivery.stamp), default: 0] += 1
+            counts[Change(key: delivery.key, timestamp: delivery.timestamp), default: 0] += 1
         }
         guard !counts.isEmpty else { return .unknown("no trigger function received a change") }
         let repeated = UInt64(counts.values.count { $0 > 1 })

@@ -44,7 +44,7 @@ extension Downtime {
     init(probe: [ProbeCall], faults: FaultPeriods) {
         let calls = probe.map { (start: $0.span.from, isSuccess: $0.outcome == .succeeded) }
         self.init(.probe, scheduled: calls, faults: faults)
-        // A stalled service may answer its backlog within the timeout, so no call need fail.
+        // A stalled service may serve its backlog within the timeout, so no call need fail.
         let successes = probe.filter { $0.outcome == .succeeded }.map(\.span.until).sorted()
         let length = Span(calls.first?.start ?? 0, calls.last?.start ?? 0).length
         let interval = length / HistoryTime(max(1, calls.count - 1))
@@ -59,8 +59,8 @@ extension Downtime {
             self.add(stall)
         }
         let partial = Downtime(.probe, scheduled: calls, part: Self.sensitivePart, faults: faults)
-        self.suspect(
-            partial.high,
+        self.raiseUpperBound(
+            to: partial.high,
             because: "between a fifth and a half of the probe's calls kept failing; probe each "
                 + "region's customers in a run of their own, or limit availability instead"
         )

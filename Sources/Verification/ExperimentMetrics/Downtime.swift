@@ -11,7 +11,7 @@ public struct Downtime: Sendable {
     /// The service was down for at most this long at a time, unless ``unfinished`` is set.
     var high: HistoryTime = 0
     /// Why the bounds may be far apart, and what would narrow them.
-    var doubt: String?
+    var inconclusiveReason: String?
     /// The period whose end was not confirmed when the observation ended.
     public var unfinished: Span?
     /// Whether ``unfinished`` is certainly an outage rather than a pause.
@@ -39,9 +39,9 @@ public struct Downtime: Sendable {
     }
 
     /// Raises the upper bound to a period that may have been an outage.
-    mutating func suspect(_ length: HistoryTime, because doubt: String) {
+    mutating func raiseUpperBound(to length: HistoryTime, because reason: String) {
         guard length > self.high + max(Self.precision, self.high / 10) else { return }
-        (self.high, self.doubt) = (length, doubt)
+        (self.high, self.inconclusiveReason) = (length, reason)
     }
 }
 

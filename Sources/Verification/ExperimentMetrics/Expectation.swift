@@ -1,4 +1,4 @@
-/// A limit that a figure is held against.
+/// A limit that a metric must meet.
 public struct Expectation: Equatable, Sendable {
     public enum Relation: String, CaseIterable, Sendable {
         case atMost = "<="
@@ -7,7 +7,7 @@ public struct Expectation: Equatable, Sendable {
         case above = ">"
         case equal = "="
 
-        public func holds(_ value: UInt64, _ limit: UInt64) -> Bool {
+        public func holds(_ value: UInt64, limit: UInt64) -> Bool {
             switch self {
             case .atMost: value <= limit
             case .atLeast: value >= limit
@@ -17,66 +17,66 @@ public struct Expectation: Equatable, Sendable {
             }
         }
 
-        /// Once it is broken, no greater value mends it.
+        /// Whether the relation limits the value from above.
         var isUpperBound: Bool { self != .atLeast && self != .above }
     }
 
-    /// As it was written.
+    /// The expectation as the user wrote it.
     public var text: String
-    public var subject: Subject
+    public var subject: MetricSelector
     public var relation: Relation
     /// In the unit of the subject.
     public var limit: UInt64
 
-    public init(_ text: String, _ subject: Subject, _ relation: Relation, _ limit: UInt64) {
+    public init(_ text: String, _ subject: MetricSelector, _ relation: Relation, _ limit: UInt64) {
         self.text = text
         self.subject = subject
         self.relation = relation
         self.limit = limit
     }
 
-    /// Whether a reading keeps to it; what is not known holds nothing.
-    public func result(of reading: Reading) -> Holding {
+    /// Evaluates a reading, which never passes if it is unknown.
+    public func result(of reading: MetricReading) -> ExpectationResult {
         switch reading {
-        case .known(let value): return self.holds(value) ? .held : .broken
+        case .known(let value): return self.holds(value) ? .passed : .failed
         case .atLeast(let value, let why):
-            if self.relation.isUpperBound { return self.isOver(value) ? .broken : .undecided(why) }
-            return self.holds(value) ? .held : .undecided(why)
+            if self.relation.isUpperBound { return self.exceedsLimit(value) ? .failed : .inconclusive(why) }
+            return self.holds(value) ? .passed : .inconclusive(why)
         case .between(let low, let high, let why):
-            if self.holds(low), self.holds(high) { return .held }
+            if self.holds(low), self.holds(high) { return .passed }
             let isInside = self.relation == .equal && (low...high).contains(self.limit)
-            return self.holds(low) || self.holds(high) || isInside ? .undecided(why) : .broken
-        case .never: return self.relation.isUpperBound ? .broken : .held
-        case .unknown(let why): return .undecided(why)
+            return self.holds(low) || self.holds(high) || isInside ? .inconclusive(why) : .failed
+        case .never: return self.relation.isUpperBound ? .failed : .passed
+        case .unknown(let why): return .inconclusive(why)
         }
     }
 
-    /// Whether nothing that may still happen can mend it.
-    public func isBrokenForGood(by reading: Reading) -> Bool {
-        guard self.relation.isUpperBound, self.subject.figure.onlyGrows,
+    /// Whether the expectation fails regardless of later events.
+    public func isPermanentlyViolated(by reading: MetricReading) -> Bool {
+        guard self.relation.isUpperBound, self.subject.metric.onlyGrows,
             let value = reading.lowerBound
         else { return false }
-        return self.isOver(value)
+        return self.exceedsLimit(value)
     }
 
-    /// Of an upper bound.
-    private func isOver(_ value: UInt64) -> Bool {
+    /// Whether a value exceeds the limit, which must be an upper bound.
+    private func exceedsLimit(_ value: UInt64) -> Bool {
         self.relation == .equal ? value > self.limit : !self.holds(value)
     }
 
-    private func holds(_ value: UInt64) -> Bool { self.relation.holds(value, self.limit) }
+    private func holds(_ value: UInt64) -> Bool { self.relation.holds(value, limit: self.limit) }
 }
 
-/// What became of an expectation.
-public enum Holding: Equatable, Sendable {
-    case held, broken
-    case undecided(String)
+/// The result of evaluating an expectation.
+public enum ExpectationResult: Equatable, Sendable {
+    case passed, failed
+    case inconclusive(String)
 
     public var word: String {
         switch self {
-        case .held: "held"
-        case .broken: "broken"
-        case .undecided: "undecided"
+        case .passed: "held"
+        case .failed: "broken"
+        case .inconclusive: "undecided"
         }
     }
 }

@@ -3,13 +3,13 @@ public import History
 /// One write that lost a conflict or vanished, with what is known about the reason.
 public struct Loss: Sendable {
     public var table: String
-    /// In a history's notation, `pk|sk`.
+    /// The key in a history's notation, `pk|sk`.
     public var key: String
     public var reason: LossReason
     /// The attributes in which the losing item differs from the winning one, if known.
     public var attributes: [String] = []
     /// The entry of the conflict ledger that shows the item, and the timestamp of its loser.
-    public var conflict: (id: String, loser: HistoryStamp)?
+    public var conflict: (id: String, loser: HistoryTimestamp)?
 
     public init(table: String, key: String, _ kind: LossReason.Kind) {
         (self.table, self.key, self.reason) = (table, key, LossReason(kind: kind))
@@ -74,17 +74,17 @@ public struct LossCause: Sendable {
 
     /// Groups losses by cause, the most serious first, and then the most frequent.
     public static func all(of losses: [Loss]) -> [LossCause] {
-        var places: [Group: Int] = [:]
+        var indexes: [Group: Int] = [:]
         var groups: [[Loss]] = []
         for loss in losses {
-            let family = KeyShape.family(of: loss.key)
+            let family = KeyPatternInference.family(of: loss.key)
             let group = Group(table: loss.table, family: family, reason: loss.reason)
-            let place = places[group] ?? groups.count
-            if place == groups.count {
-                places[group] = place
+            let index = indexes[group] ?? groups.count
+            if index == groups.count {
+                indexes[group] = index
                 groups.append([])
             }
-            groups[place].append(loss)
+            groups[index].append(loss)
         }
         return groups.map(LossCause.init).sorted {
             ($0.reason.kind.rank, $1.count, $0.table, $0.keyPattern)
@@ -96,29 +96,29 @@ public struct LossCause: Sendable {
         let keys = Set(losses.map(\.key))
         (self.table, self.reason) = (losses[0].table, losses[0].reason)
         (self.count, self.items) = (losses.count, keys.count)
-        self.keyPattern = KeyShape.pattern(of: keys)
+        self.keyPattern = KeyPatternInference.pattern(of: keys)
         self.example = losses.first { $0.conflict != nil }?.conflict?.id
         self.attributes = Set(losses.flatMap(\.attributes)).sorted()
     }
 
-    /// `stock#*: UpdateItem ADD lost 41 increments`; it contains unescaped text of users.
+    /// A line such as `stock#*: UpdateItem ADD lost 41 increments`, with unescaped user text.
     public var text: String { "\(self.keyPattern): \(self.summary)" }
 
     private var summary: String {
         let times = self.count == 1 ? "once" : "\(self.count) times"
         switch self.reason.kind {
         case .condition: return "\(self.conditionName) passed in both regions \(times)"
-        case .increment: return self.lost("increment")
-        case .append: return self.lost("addition") + " to a list or set"
-        case .update: return self.lost("update")
-        case .put: return self.lost("write")
-        case .delete: return self.lost("delete")
-        case .vanished: return self.lost("write") + " that no other write replaced"
-        case .writeToDelete: return self.lost("write") + " to a delete"
+        case .increment: return self.lossText("increment")
+        case .append: return self.lossText("addition") + " to a list or set"
+        case .update: return self.lossText("update")
+        case .put: return self.lossText("write")
+        case .delete: return self.lossText("delete")
+        case .vanished: return self.lossText("write") + " that no other write replaced"
+        case .writeToDelete: return self.lossText("write") + " to a delete"
         case .write:
-            guard !self.attributes.isEmpty else { return self.lost("write") }
+            guard !self.attributes.isEmpty else { return self.lossText("write") }
             let names = self.attributes.prefix(3) + (self.attributes.count > 3 ? ["…"] : [])
-            return self.lost("write") + " that differed in " + names.joined(separator: ", ")
+            return self.lossText("write") + " that differed in " + names.joined(separator: ", ")
         case .equalItems:
             return "both regions wrote equal items \(times), which is harmless unless the writes "
                 + "were increments or conditional"
@@ -130,7 +130,7 @@ public struct LossCause: Sendable {
         }
     }
 
-    private func lost(_ noun: String) -> String {
+    private func lossText(_ noun: String) -> String {
         let words = (self.reason.update ?? "").split(whereSeparator: \.isWhitespace)
             .map { $0.uppercased() }
         let isAdd = [.increment, .append].contains(self.reason.kind) && words.contains("ADD")

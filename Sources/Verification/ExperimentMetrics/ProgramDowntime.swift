@@ -8,9 +8,9 @@ import History
 /// failures inside those gaps are a lower bound.
 struct ProgramDowntime {
     /// The requests that had succeeded by ``end``, in the order of their ends.
-    private let successes: [Attempt]
+    private let successes: [ClientAttempt]
     /// The requests that failed or were slow, in the order of their starts, and cut at ``end``.
-    private let failures: [Attempt]
+    private let failures: [ClientAttempt]
     private let firstStart: HistoryTime
     private let faults: FaultPeriods
     private let end: HistoryTime
@@ -27,21 +27,21 @@ struct ProgramDowntime {
     /// `attempts` are in the order of their starts, and all started by `end`.
     init(
         _ source: Downtime.Source,
-        _ attempts: [Attempt],
+        _ attempts: [ClientAttempt],
         faults: FaultPeriods,
         end: HistoryTime,
         ending: Observation.Ending
     ) {
         let failed = attempts.filter { !$0.isGood && $0.end > faults.start }
-        self.successes = attempts.filter { $0.answer == .served && $0.end <= end }
+        self.successes = attempts.filter { $0.outcome == .served && $0.end <= end }
             .sorted { $0.end < $1.end }
         self.failures = failed.map {
-            Attempt(start: $0.start, end: min($0.end, end), region: $0.region, kind: $0.kind)
+            ClientAttempt(start: $0.start, end: min($0.end, end), region: $0.region, kind: $0.kind)
         }
         self.firstStart = attempts.first?.start ?? end
         (self.faults, self.end, self.ending) = (faults, end, ending)
         self.downtime = Downtime(source: source)
-        self.downtime.doubt =
+        self.downtime.inconclusiveReason =
             "the program's \(source.rawValue) are too sparse or irregular to tell a pause from an "
             + "outage; send at least 5 per second, steadily, in an experiment whose fault comes "
             + "after 2 s or more, or add --probe URL"
@@ -54,7 +54,7 @@ struct ProgramDowntime {
             self.addGaps()
             self.addOpenGap()
             // Short gaps do not rule out that only a part of the program was served.
-            self.downtime.high = max(self.downtime.high, errorWindow(), self.trickle)
+            self.downtime.high = max(self.downtime.high, errorWindow(), self.longestDipBelowFinalRate)
             return self.downtime
         }
         let parts = Set(self.failures.map(\.region)).map { region in
@@ -65,8 +65,8 @@ struct ProgramDowntime {
         self.addDips(below: baseline, part: parts.filter { $0 >= Self.partMin }.min() ?? 1)
         self.addGaps()
         let smallest = parts.filter { $0 >= Self.customerPartMin }.min() ?? 1
-        self.downtime.suspect(
-            self.longestSuspectedDip(below: baseline, part: smallest),
+        self.downtime.raiseUpperBound(
+            to: self.longestSuspectedDip(below: baseline, part: smallest),
             because: "a part of the program's \(self.downtime.source.rawValue) failed, and the "
                 + "rest are too irregular to tell when it recovered; add --probe URL, or use rto "
                 + "in REGION"
@@ -96,7 +96,7 @@ struct ProgramDowntime {
             Self.noise(of: baseline, part: part),
             (baseline.rate - demand) * Double(Downtime.second)
         )
-        let first = self.successes.end { $0.end < self.faults.start }
+        let first = self.successes.partitionPoint { $0.end < self.faults.start }
         var last = self.successes[..<first].last?.end ?? min(self.faults.start, self.end)
         var curve = SurplusCurve(start: last, noise: noise, recovery: recovery)
         var (level, pending) = (0.0, self.failures[...])
@@ -123,10 +123,10 @@ struct ProgramDowntime {
     private mutating func addDips(below baseline: Baseline, part: Double) {
         let noise = Self.noise(of: baseline, part: part)
         let curve = self.curve(of: baseline, part: part, noise: noise, isStrict: part < 1)
-        for dip in curve.finishedDips.compactMap(self.caused) {
+        for dip in curve.finishedDips.compactMap(self.faultRelatedPart) {
             self.downtime.add(dip, slack: baseline.longestPause)
         }
-        if let dip = curve.openDip.flatMap(self.caused) {
+        if let dip = curve.openDip.flatMap(self.faultRelatedPart) {
             self.addOpenDip(dip, slack: baseline.longestPause)
         } else if let gap = self.lastGap, self.failedTime(in: gap) != nil,
             gap.length >= Downtime.periodMin || self.ending != .complete
@@ -147,14 +147,14 @@ struct ProgramDowntime {
     }
 
     /// Without a baseline, the longest dip below the steady rate at the end of the run, if any.
-    private var trickle: HistoryTime {
+    private var longestDipBelowFinalRate: HistoryTime {
         let since = max(self.faults.start, self.end - min(self.end, 2 * Downtime.second))
         let last = Baseline(self.successes.drop { $0.end < since }, fault: self.end)
         return last.map { self.longestSuspectedDip(below: $0, part: 1) } ?? 0
     }
 
     /// Returns the part of a period after the first fault, or nil if it is an unrelated pause.
-    private func caused(_ period: Span) -> Span? {
+    private func faultRelatedPart(of period: Span) -> Span? {
         self.faults.clipped(period).flatMap {
             self.faults.isNear($0) || self.failedTime(in: $0) != nil ? $0 : nil
         }
@@ -184,14 +184,14 @@ struct ProgramDowntime {
 
     /// The time from the last success until the end.
     private var lastGap: Span? {
-        self.caused(Span(self.successes.last?.end ?? self.firstStart, self.end))
+        self.faultRelatedPart(of: Span(self.successes.last?.end ?? self.firstStart, self.end))
     }
 
     /// Returns the time from the first failure in a gap to the end of the last one.
     private func failedTime(in gap: Span) -> Span? {
         // A request that was in flight when the first fault started belongs to the first gap.
         let since = gap.from <= self.faults.start ? 0 : gap.from
-        let inside = self.failures[self.failures.end { $0.start < since }...]
+        let inside = self.failures[self.failures.partitionPoint { $0.start < since }...]
             .prefix { $0.start < gap.until }
         guard let from = inside.first?.start, let until = inside.map(\.end).max() else {
             return nil
@@ -203,7 +203,7 @@ struct ProgramDowntime {
         let (times, dips) = (self.successes.map(\.end), self.downtime.periods)
         for (from, until) in zip([self.firstStart] + times, times + [self.end])
         where Span(from, until).length >= Downtime.periodMin {
-            guard let gap = self.caused(Span(from, until)) else { continue }
+            guard let gap = self.faultRelatedPart(of: Span(from, until)) else { continue }
             guard let failed = self.failedTime(in: gap) else {
                 // Without a failure or an active fault, silence is a pause.
                 self.downtime.high = max(self.downtime.high, self.faults.overlap(gap)?.length ?? 0)

@@ -3,16 +3,16 @@ public import History
 
 /// Explains lost writes by the requests that a history recorded.
 struct RecordedLosses {
-    let file: CaseFile
+    let file: HistoryIndex
     /// By the ID of the operation.
     let requests: [UInt64: WriteRequest]
 
     /// An acknowledged write.
     private struct Write {
         var operation: Operation
-        var stamp: HistoryStamp
+        var timestamp: HistoryTimestamp
         /// The version that its region held before it.
-        var base: HistoryStamp?
+        var base: HistoryTimestamp?
         var request: WriteRequest?
         var loss: LostWrite?
         /// Whether its region's previous request for the key was a read.
@@ -26,21 +26,21 @@ struct RecordedLosses {
         let names = self.file.names
         let lostByKey = Dictionary(grouping: lost, by: \.key)
         var replicated: Set<UInt32> = []
-        for record in self.file.evidence.applied where record.region != record.stamp.region {
+        for record in self.file.evidence.applied where record.region != record.timestamp.region {
             replicated.insert(names.tableNumber(of: record.key))
         }
         return (0..<self.file.keyCount).flatMap { number -> [(key: KeyName, loss: Loss)] in
             let key = KeyName(UInt32(number))
-            let origins = Set(self.file.applied[number].map { self.file.decision($0).stamp.region })
+            let origins = Set(self.file.applied[number].map { self.file.decision($0).timestamp.region })
             let mayRace =
                 origins.count > 1 && !self.file.isStrong(number)
                 && replicated.contains(names.tableNumber(of: key))
             guard mayRace || lostByKey[key] != nil else { return [] }
             let writes = self.writes(of: number, lost: lostByKey[key] ?? [])
             let raced = mayRace ? self.racedConditions(writes) : []
-            let byRegion = Dictionary(grouping: writes, by: \.stamp.region)
+            let byRegion = Dictionary(grouping: writes, by: \.timestamp.region)
             return writes.compactMap { write in
-                let kind = raced.contains(write.stamp) ? .condition : self.kind(of: write, byRegion)
+                let kind = raced.contains(write.timestamp) ? .condition : self.kind(of: write, byRegion)
                 guard let kind, write.operation.returnedAt >= since else { return nil }
                 var loss = Loss(
                     table: names.display(tableOf: key),
@@ -57,13 +57,13 @@ struct RecordedLosses {
 
     /// The acknowledged writes of a key, in timestamp order.
     private func writes(of key: Int, lost: [LostWrite]) -> [Write] {
-        var bases: [HistoryStamp: HistoryStamp?] = [:]
-        var held: [RegionRank: HistoryStamp] = [:]
+        var bases: [HistoryTimestamp: HistoryTimestamp?] = [:]
+        var held: [RegionRank: HistoryTimestamp] = [:]
         for record in self.file.applied[key].lazy.map(self.file.decision) {
-            if record.region == record.stamp.region, bases[record.stamp] == nil {
-                bases[record.stamp] = .some(held[record.region])
+            if record.region == record.timestamp.region, bases[record.timestamp] == nil {
+                bases[record.timestamp] = .some(held[record.region])
             }
-            held[record.region] = max(held[record.region] ?? record.stamp, record.stamp)
+            held[record.region] = max(held[record.region] ?? record.timestamp, record.timestamp)
         }
         var afterRead: Set<UInt32> = []
         var wasRead: [RegionRank: Bool] = [:]
@@ -73,19 +73,19 @@ struct RecordedLosses {
             wasRead[operation.region] = operation.kind == .get
         }
         let lostByTime = Dictionary(grouping: lost, by: \.acknowledgedAt)
-        return AcknowledgedWrites(key, self.file).known.compactMap { row, stamp -> Write? in
+        return AcknowledgedWrites(key, self.file).known.compactMap { row, timestamp -> Write? in
             let operation = self.file.operation(row)
             guard !operation.isUnacknowledged else { return nil }
             return Write(
                 operation: operation,
-                stamp: stamp,
+                timestamp: timestamp,
                 // Without a replica's record, the write shares its base with no other.
-                base: bases[stamp] ?? .some(stamp),
+                base: bases[timestamp] ?? .some(timestamp),
                 request: self.requests[operation.id],
                 loss: lostByTime[operation.returnedAt]?.first { $0.write == operation.write },
                 followsRead: afterRead.contains(row)
             )
-        }.sorted { $0.stamp < $1.stamp }
+        }.sorted { $0.timestamp < $1.timestamp }
     }
 
     private func kind(of write: Write, _ byRegion: [RegionRank: [Write]]) -> LossReason.Kind? {
@@ -94,10 +94,10 @@ struct RecordedLosses {
         let isDelete = write.operation.kind == .delete
         // The loss is harmless if the winner's next write, or that write's base, did the same.
         let others = byRegion[winner.region] ?? []
-        let next = others.end { $0.stamp <= write.stamp }
+        let next = others.partitionPoint { $0.timestamp <= write.timestamp }
         if next < others.count {
-            let base = others.end { $0.stamp < others[next].base ?? others[next].stamp }
-            let isBase = base < others.count && others[base].stamp == others[next].base
+            let base = others.partitionPoint { $0.timestamp < others[next].base ?? others[next].timestamp }
+            let isBase = base < others.count && others[base].timestamp == others[next].base
             let twins = [others[next]] + (isBase ? [others[base]] : [])
             if isDelete, twins.contains(where: { $0.operation.kind == .delete }) {
                 return .bothDeleted
@@ -117,26 +117,27 @@ struct RecordedLosses {
 
     // MARK: Conditions
 
-    private struct Test: Hashable {
-        var base: HistoryStamp?
+    private struct ConditionOnVersion: Hashable {
+        var base: HistoryTimestamp?
         var condition: String
     }
 
-    /// Of the writes that passed one condition on one version in several regions, all but one.
-    private func racedConditions(_ writes: [Write]) -> Set<HistoryStamp> {
-        var passed: [Test: [RegionRank: Write]] = [:]
+    /// Returns all but one of the writes that passed the same condition and version in several
+    /// regions.
+    private func racedConditions(_ writes: [Write]) -> Set<HistoryTimestamp> {
+        var passed: [ConditionOnVersion: [RegionRank: Write]] = [:]
         for write in writes {
             guard let condition = self.condition(of: write), Self.isExclusive(condition, write)
             else { continue }
-            passed[Test(base: write.base, condition: condition), default: [:]][write.stamp.region] =
+            passed[ConditionOnVersion(base: write.base, condition: condition), default: [:]][write.timestamp.region] =
                 write
         }
         let raced = passed.values.flatMap { rivals in
             rivals.values.sorted {
-                ($0.loss == nil ? 1 : 0, $0.stamp) < ($1.loss == nil ? 1 : 0, $1.stamp)
+                ($0.loss == nil ? 1 : 0, $0.timestamp) < ($1.loss == nil ? 1 : 0, $1.timestamp)
             }.dropLast()
         }
-        return Set(raced.map(\.stamp))
+        return Set(raced.map(\.timestamp))
     }
 
     private func condition(of write: Write) -> String? {
@@ -167,9 +168,9 @@ struct RecordedLosses {
     }
 }
 
-extension Measures {
+extension RunMeasurements {
     /// The causes of the writes that were overwritten or vanished.
-    public func causes() -> [LossCause] {
+    public func lossCauses() -> [LossCause] {
         let recorded = RecordedLosses(file: self.file, requests: self.requests)
         return LossCause.all(of: recorded.explain(self.lost, since: self.span.from).map(\.loss))
     }
@@ -184,7 +185,7 @@ extension RunLog {
         _ conflicts: [Loss],
         _ names: HistoryNames
     ) -> (recorded: [Loss], unmatched: [Loss]) {
-        let file = CaseFile(self.evidence, names)
+        let file = HistoryIndex(self.evidence, names)
         // The ledger orders key attributes by name, and a history by role.
         let parts = { (key: String) in key.split(separator: "|").sorted() }
         let byKey = Dictionary(grouping: conflicts.indices) { parts(conflicts[$0].key) }
@@ -194,14 +195,14 @@ extension RunLog {
         for number in 0..<file.keyCount {
             let key = KeyName(UInt32(number))
             guard let candidates = byKey[parts(file.names.display(key: key))] else { continue }
-            let stamps = Set<HistoryStamp?>(
+            let timestamps = Set<HistoryTimestamp?>(
                 AcknowledgedWrites(number, file).known
-                    .filter { !file.operation($0.row).isUnacknowledged }.map { $0.stamp }
+                    .filter { !file.operation($0.row).isUnacknowledged }.map { $0.timestamp }
             )
             // A table that was created again has a suffix in the history, as in `shop (2)`.
             let table = String(file.names.display(tableOf: key).prefix { $0 != " " })
             let found = candidates.filter {
-                conflicts[$0].table == table && stamps.contains(conflicts[$0].conflict?.loser)
+                conflicts[$0].table == table && timestamps.contains(conflicts[$0].conflict?.loser)
             }
             guard let first = found.first else { continue }
             matched.formUnion(found)

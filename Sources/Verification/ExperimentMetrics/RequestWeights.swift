@@ -23,21 +23,21 @@ struct RequestWeights {
     /// The shortest time from which a request rate is estimated.
     private static let sampleMin: HistoryTime = 1_000_000_000
 
-    private let attempts: [Attempt]
+    private let attempts: [ClientAttempt]
     private let span: Span
     /// For each request, how long it stalled its client; 0 if it did not.
     private var delays: [HistoryTime] = []
     private var stalls: [Stall] = []
 
     /// Finds the stalls among requests that are sorted by their start.
-    init(_ attempts: [Attempt], _ availability: Availability) {
+    init(_ attempts: [ClientAttempt], _ availability: Availability) {
         let span = availability.span
         self.attempts = attempts
         self.span = span
-        let length = { (attempt: Attempt) in
+        let length = { (attempt: ClientAttempt) in
             Span(attempt.start, min(attempt.end, span.until)).length
         }
-        let group = { (attempt: Attempt) in Int(attempt.region) << 8 | Int(attempt.kind.rawValue) }
+        let group = { (attempt: ClientAttempt) in Int(attempt.region) << 8 | Int(attempt.kind.rawValue) }
         let medians = Dictionary(grouping: attempts, by: group).mapValues {
             $0.map(length).sorted()[($0.count - 1) / 2]
         }

@@ -1,13 +1,13 @@
 public import Checkers
 public import History
 
-/// Something that was broken, from when to when.
+/// An injected fault and the period in which it was active.
 public struct Outage: Equatable, Sendable {
-    /// Such as `f1`.
+    /// The fault's ID, such as `f1`.
     public var name: String
     public var text: String
     public var from: HistoryTime
-    /// Nil while it is in force.
+    /// The time of the heal, or nil while the fault is active.
     public var until: HistoryTime?
 
     public init(name: String, text: String, from: HistoryTime, until: HistoryTime? = nil) {
@@ -18,31 +18,31 @@ public struct Outage: Equatable, Sendable {
     }
 }
 
-/// What happened to a cluster and its clients, read from a history event by event.
+/// The requests, faults and replica events of a run, read from its history.
 ///
-/// Takes events one at a time, from as many files as the history has; ``Measures`` says what they
-/// mean.
+/// Events are added one at a time, from any number of files. ``RunMeasurements`` computes the
+/// metrics.
 public struct RunLog: Sendable {
-    public private(set) var attempts: [Attempt] = []
+    public private(set) var attempts: [ClientAttempt] = []
     public private(set) var outages: [Outage] = []
     public private(set) var evidence: Evidence
-    /// What functions of triggers took.
-    public private(set) var deliveries: [Delivery] = []
+    /// The changes that trigger functions received.
+    public private(set) var deliveries: [TriggerDeliveryEvent] = []
     /// The API calls of writes, by the ID of the operation.
     private(set) var requests: [UInt64: WriteRequest] = [:]
-    /// When writes were refused because another region was writing their item.
-    private(set) var refusals: [HistoryTime] = []
+    /// The times at which writes were rejected because another region was writing their item.
+    private(set) var rejections: [HistoryTime] = []
     /// The time of the last event.
     public private(set) var end: HistoryTime = 0
-    /// Attempts under way, by the ids of their operations.
+    /// The attempts in flight, by operation id.
     private var open: [UInt64: Int] = [:]
-    /// Attempts whose client is told nothing, whatever becomes of them.
-    private var unheard: Set<Int> = []
+    /// The attempts whose client gets no response, regardless of their outcome.
+    private var unacknowledged: Set<Int> = []
     /// Attempts whose client did not wait for the end.
     private var abandoned: Set<Int> = []
     /// By client: the request that its latest operation belongs to.
     private var latest: [UInt32: Int] = [:]
-    private var judge = AnswerJudge()
+    private var classifier = ResponseClassifier()
 
     /// Whether the requests come from the simulator, whose load is an open loop.
     let isSimulated: Bool
@@ -52,51 +52,51 @@ public struct RunLog: Sendable {
         self.isSimulated = host == .simulation
     }
 
-    /// Nodes number from here on what no client asks for, such as deletions by time to live.
-    private static let firstOfNodes: UInt64 = 1 << 63
+    /// The first id of operations that nodes start themselves, such as TTL deletes.
+    private static let firstInternalID: UInt64 = 1 << 63
 
     public mutating func add(_ event: HistoryEvent, _ names: HistoryNames) throws(EvidenceError) {
         try self.evidence.add(event, names)
-        let answer = self.judge.take(event, names) ?? .none
+        let response = self.classifier.classify(event, names: names) ?? .none
         switch event {
         case .invoke(let invocation):
             self.end = max(self.end, invocation.time)
-            if invocation.id < Self.firstOfNodes { self.begin(invocation) }
+            if invocation.id < Self.firstInternalID { self.beginAttempt(invocation) }
             if let request = invocation.request { self.requests[invocation.id] = request }
-        case .ask(let request):
+        case .pageRequest(let request):
             self.open[request.id] = self.attempts.count
             let kind: RequestKind = request.prefix == nil ? .scan : .page
-            var attempt = Attempt(start: request.time, region: request.region, kind: kind)
+            var attempt = ClientAttempt(start: request.time, region: request.region, kind: kind)
             if request.limit == 1, request.after == nil {
                 // The top bit separates these numbers from those of keys.
                 attempt.target = 1 << 63 | UInt64(request.prefix?.number ?? request.table.number)
             }
             self.attempts.append(attempt)
-        case .ok(let completion): self.close(completion.id, answer, at: completion.time)
-        case .page(let page): self.close(page.id, answer, at: page.time)
-        case .fail(let refusal):
-            self.close(refusal.id, answer, at: refusal.time)
-            if names.bytes(of: refusal.error).starts(with: "ReplicatedWriteConflict".utf8) {
-                self.refusals.append(refusal.time)
+        case .ok(let completion): self.completeAttempt(completion.id, outcome: response, at: completion.time)
+        case .page(let page): self.completeAttempt(page.id, outcome: response, at: page.time)
+        case .fail(let rejection):
+            self.completeAttempt(rejection.id, outcome: response, at: rejection.time)
+            if names.bytes(of: rejection.error).starts(with: "ReplicatedWriteConflict".utf8) {
+                self.rejections.append(rejection.time)
             }
-        case .info(let doubt): self.close(doubt.id, answer, at: doubt.time)
-        case .unheard(let departure):
-            if let index = self.open[departure.id] { self.unheard.insert(index) }
-        case .left(let departure):
+        case .info(let info): self.completeAttempt(info.id, outcome: response, at: info.time)
+        case .responseDropped(let departure):
+            if let index = self.open[departure.id] { self.unacknowledged.insert(index) }
+        case .abandoned(let departure):
             guard let index = self.open[departure.id], self.attempts[index].end == .max else {
                 break
             }
             self.attempts[index].end = departure.time
             self.abandoned.insert(index)
-        case .fault(let remark):
-            let (name, text) = Self.title(remark, names)
+        case .fault(let logEvent):
+            let (name, text) = Self.parseFaultTitle(logEvent, names)
             // A request fault's hit, `f1 throttle REGION PutItem: …`, starts no outage of its own.
             guard self.isSimulated || name == text || !name.contains(" ") else { break }
-            self.outages.append(Outage(name: name, text: text, from: remark.time ?? self.end))
-        case .heal(let remark):
-            let (name, _) = Self.title(remark, names)
+            self.outages.append(Outage(name: name, text: text, from: logEvent.time ?? self.end))
+        case .heal(let logEvent):
+            let (name, _) = Self.parseFaultTitle(logEvent, names)
             let index = self.outages.lastIndex { $0.name == name && $0.until == nil }
-            if let index { self.outages[index].until = remark.time ?? self.end }
+            if let index { self.outages[index].until = logEvent.time ?? self.end }
         case .apply(let application): self.end = max(self.end, application.time ?? 0)
         case .delivery(let delivery):
             self.end = max(self.end, delivery.time)
@@ -105,9 +105,9 @@ public struct RunLog: Sendable {
         }
     }
 
-    /// `f1: partition us-east-1 ⇄ eu-west-1`.
-    private static func title(_ remark: Remark, _ names: HistoryNames) -> (String, String) {
-        let text = names.display(remark.text)
+    /// Splits a title such as `f1: partition us-east-1 ⇄ eu-west-1` into its name and text.
+    private static func parseFaultTitle(_ logEvent: HistoryNote, _ names: HistoryNames) -> (String, String) {
+        let text = names.display(logEvent.text)
         guard let colon = text.firstIndex(of: ":") else { return (text, text) }
         return (
             String(text[..<colon]), String(text[text.index(after: colon)...].drop { $0 == " " })
@@ -115,7 +115,7 @@ public struct RunLog: Sendable {
     }
 
     /// The operations of a batch, or of a transaction, are one request.
-    private mutating func begin(_ invocation: Invocation) {
+    private mutating func beginAttempt(_ invocation: Invocation) {
         if let known = self.latest[invocation.client], self.attempts[known].end == .max,
             self.attempts[known].start == invocation.time
         {
@@ -127,7 +127,7 @@ public struct RunLog: Sendable {
         let isPart = invocation.transaction != nil
         self.latest[invocation.client] = self.attempts.count
         self.open[invocation.id] = self.attempts.count
-        var attempt = Attempt(
+        var attempt = ClientAttempt(
             start: invocation.time,
             region: invocation.region,
             kind: isPart ? .transaction : RequestKind(invocation.operation)
@@ -137,16 +137,16 @@ public struct RunLog: Sendable {
         self.attempts.append(attempt)
     }
 
-    /// A request is as well as the worst of its operations.
-    private mutating func close(_ id: UInt64, _ answer: Attempt.Answer, at time: HistoryTime) {
+    /// Completes an operation, giving its request the worst outcome of all its operations.
+    private mutating func completeAttempt(_ id: UInt64, outcome response: ClientAttempt.Outcome, at time: HistoryTime) {
         self.end = max(self.end, time)
-        guard let index = self.open[id], !self.unheard.contains(index) else { return }
+        guard let index = self.open[id], !self.unacknowledged.contains(index) else { return }
         self.open[id] = nil
         guard !self.abandoned.contains(index) else { return }
         let isFirst = self.attempts[index].end == .max
         self.attempts[index].end = time
-        if isFirst || answer.rawValue > self.attempts[index].answer.rawValue {
-            self.attempts[index].answer = answer
+        if isFirst || response.rawValue > self.attempts[index].outcome.rawValue {
+            self.attempts[index].outcome = response
         }
     }
 }

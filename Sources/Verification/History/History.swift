@@ -1,17 +1,11 @@
-/// What clients asked, what they were told, and what replicas did: all that the checkers may see.
+/// The client requests, responses and replica actions that are the checkers' only input.
 ///
-/// How to write one, from a simulator or a gateway:
+/// To record one, intern names with `names.key(_:table:)` and `names.write(_:)`, then append an
+/// `.invoke` event and its completion for each operation.
 ///
-///     var history = History(header: HistoryHeader(host: .simulation, seed: "17", regions: […]))
-///     let key = history.names.key("k1", table: "t")
-///     let write = history.names.write("w12")
-///     history.append(.invoke(Invocation(id: 1, client: 3, region: 0, operation: .put, key: key,
-///         write: write, time: now)))
-///     history.append(.ok(Completion(id: 1, write: .write(write), previous: .nothing, time: now)))
-///
-/// Names of keys, writes, nodes and texts are interned in ``HistoryNames``, so that an event is a
-/// small plain value; ``HistoryWriter`` and ``HistoryReader`` turn events into JSON lines and back.
-/// Events stand in the order in which one observer saw them; times never decrease.
+/// Names of keys, writes, nodes and texts are interned in ``HistoryNames``, so an event is a small
+/// plain value. ``HistoryWriter`` and ``HistoryReader`` convert events to JSON lines and back.
+/// Events are in the order in which one observer saw them, and times never decrease.
 public struct History: Sendable {
     public var header: HistoryHeader
     public var names: HistoryNames
@@ -24,9 +18,9 @@ public struct History: Sendable {
 
     public mutating func append(_ event: HistoryEvent) { self.events.append(event) }
 
-    /// Reads a whole history.
+    /// Parses a complete history.
     ///
-    /// - Throws: the first line that is wrong, and what was expected there.
+    /// - Throws: An error for the first malformed line.
     public init(parsing bytes: [UInt8]) throws(HistoryError) {
         var reader = HistoryReader()
         var events: [HistoryEvent] = []
@@ -41,15 +35,15 @@ public struct History: Sendable {
     public func encoded() -> [UInt8] {
         var writer = HistoryWriter(header: self.header)
         for event in self.events { writer.append(event, self.names) }
-        return writer.take()
+        return writer.takeBytes()
     }
 }
 
-/// Who recorded a history; decides which clock its times are of.
+/// The kind of process that recorded a history, which determines its clock.
 public enum HistoryHost: String, Sendable {
     /// Times are virtual.
     case simulation
-    /// Times are of the machine's monotonic clock.
+    /// Times come from the machine's monotonic clock.
     case gateway
 }
 
@@ -60,10 +54,10 @@ public struct HistoryHeader: Equatable, Sendable {
 
     public var host: HistoryHost
     public var seed: String?
-    /// All parts of one recording say the same.
+    /// An identifier shared by all files of one recording.
     public var recording: String?
     public var topology: String?
-    /// Names in the order of their ranks, which stamps refer to.
+    /// The region names in rank order, which timestamps refer to.
     public var regions: [String]
 
     public init(
@@ -80,8 +74,8 @@ public struct HistoryHeader: Equatable, Sendable {
         self.regions = regions
     }
 
-    /// Whether two files can be parts of one history; files that do not say it may be.
-    func belongs(with other: HistoryHeader) -> Bool {
+    /// Whether two files can be parts of one history, which is assumed if identifiers are missing.
+    func isSameRecording(as other: HistoryHeader) -> Bool {
         guard self.host == other.host else { return false }
         if let seed, let otherSeed = other.seed, seed != otherSeed { return false }
         guard let recording, let otherRecording = other.recording else { return true }
@@ -91,9 +85,9 @@ public struct HistoryHeader: Equatable, Sendable {
 
 /// Why a history cannot be read.
 public struct HistoryError: Error, Equatable, Sendable, CustomStringConvertible {
-    /// Counted from one.
+    /// The line number, starting at one.
     public var line: Int
-    /// What was expected, and what stood there.
+    /// A description of the expected and the actual input.
     public var message: String
 
     public init(line: Int, _ message: String) {

@@ -1,4 +1,4 @@
-/// A region's position in the header's list: what stamps break ties by.
+/// A region's position in the header's list, which breaks timestamp ties.
 public typealias RegionRank = UInt8
 
 /// Nanoseconds of the history's clock: virtual in a simulation, monotonic on a real machine.
@@ -8,44 +8,44 @@ public typealias HistoryTime = UInt64
 public enum HistoryEvent: Equatable, Sendable {
     /// A client sends a request.
     case invoke(Invocation)
-    /// It was told of success.
+    /// The client received a success response.
     case ok(Completion)
-    /// It was told that the operation certainly did not happen.
-    case fail(Refusal)
-    /// It does not know: the operation may take effect at any later time, or never.
-    case info(Doubt)
-    /// Its client is told nothing of it any more, whatever becomes of it.
-    case unheard(Departure)
-    /// Its client waits no more; what it asked for may still happen, and a later line tells.
-    case left(Departure)
-    /// A client asks for a page of a query or scan; ends with ``page(_:)`` or as other requests.
+    /// The client learned that the operation certainly did not happen.
+    case fail(FailedOperation)
+    /// The outcome is unknown: the operation may take effect at any later time, or never.
+    case info(IndeterminateOperation)
+    /// The client gets no response, regardless of the outcome.
+    case responseDropped(AbandonedOperation)
+    /// The client stopped waiting, and a later event records the outcome.
+    case abandoned(AbandonedOperation)
+    /// A client requests a Query or Scan page, which ends with ``page(_:)`` or an error.
     ///
-    /// Apart, because it is large and rare.
-    indirect case ask(PageRequest)
+    /// The case is indirect because it is large and rare.
+    indirect case pageRequest(PageRequest)
     case row(PageRow)
     case page(PageEnd)
     /// A region got a table that it did not have.
-    case table(TableBirth)
+    case table(TableCreationEvent)
     /// A region may have left a global table with its data.
     case disassociate(ReplicaDisassociation)
-    /// One replica applied, or refused, one version.
-    case apply(Application)
-    /// A trigger's function took a change.
-    case delivery(Delivery)
-    /// What one replica holds at the end, after links were healed and backlogs drained.
+    /// One replica applied or skipped one version.
+    case apply(ApplyEvent)
+    /// A trigger's function received a change.
+    case delivery(TriggerDeliveryEvent)
+    /// One replica's final state of a key, after links were healed and backlogs drained.
     case final(FinalState)
-    /// All that was written before is in every replica and every index.
+    /// All earlier writes have reached every replica and every index.
     case settled(HistoryTime)
-    /// Something was broken on purpose.
-    case fault(Remark)
-    /// It was mended.
-    case heal(Remark)
-    /// Anything else worth a line.
-    case note(Remark)
+    /// A fault was injected.
+    case fault(HistoryNote)
+    /// A fault was healed.
+    case heal(HistoryNote)
+    /// A free-form message.
+    case note(HistoryNote)
 }
 
-/// What last-writer-wins compares: greater wins, by time and then by rank.
-public struct HistoryStamp: Hashable, Comparable, Sendable {
+/// A last-writer-wins timestamp, ordered by time and then by region rank.
+public struct HistoryTimestamp: Hashable, Comparable, Sendable {
     public var time: UInt64
     public var region: RegionRank
 
@@ -54,14 +54,14 @@ public struct HistoryStamp: Hashable, Comparable, Sendable {
         self.region = region
     }
 
-    public static func < (lhs: Self, rhs: Self) -> Bool {
+    public static func < (_ lhs: Self, _ rhs: Self) -> Bool {
         lhs.time != rhs.time ? lhs.time < rhs.time : lhs.region < rhs.region
     }
 }
 
-/// What somebody saw at a key.
-public enum Observed: Hashable, Sendable {
-    /// It was not told.
+/// The value that a client or replica observed at a key.
+public enum ObservedValue: Hashable, Sendable {
+    /// The value was not recorded.
     case unknown
     /// There was no item.
     case nothing
@@ -73,14 +73,14 @@ public enum Observed: Hashable, Sendable {
     }
 }
 
-/// What a request does to its key.
+/// The action that a request performs on its key.
 public enum OperationKind: String, CaseIterable, Sendable {
     case put, update, delete, get
 
     public var isWrite: Bool { self != .get }
 }
 
-/// What a write demands of the item it replaces.
+/// A write's condition on the item that it replaces.
 public enum WriteCondition: Hashable, Sendable {
     case none
     /// The item is the one that this write made.
@@ -125,7 +125,7 @@ public struct Invocation: Equatable, Sendable {
     public var write: WriteName?
     public var condition: WriteCondition
     public var operation: OperationKind
-    /// The region that was asked.
+    /// The region that received the request.
     public var region: RegionRank
     /// A strongly consistent read.
     public var isConsistent: Bool
@@ -163,40 +163,40 @@ public struct Invocation: Equatable, Sendable {
 public struct Completion: Equatable, Sendable {
     public var id: UInt64
     public var time: HistoryTime
-    /// Of the version that was written, or read.
-    public var stamp: HistoryStamp?
-    /// What a read returned; for a write its own name, or unknown.
-    public var write: Observed
-    /// What a write replaced.
-    public var previous: Observed
+    /// The timestamp of the version written or read.
+    public var timestamp: HistoryTimestamp?
+    /// The value that a read returned; for a write, its own name or unknown.
+    public var write: ObservedValue
+    /// The value that a write replaced.
+    public var previous: ObservedValue
 
     public init(
         id: UInt64,
-        write: Observed = .unknown,
-        previous: Observed = .unknown,
-        stamp: HistoryStamp? = nil,
+        write: ObservedValue = .unknown,
+        previous: ObservedValue = .unknown,
+        timestamp: HistoryTimestamp? = nil,
         time: HistoryTime
     ) {
         self.id = id
         self.time = time
-        self.stamp = stamp
+        self.timestamp = timestamp
         self.write = write
         self.previous = previous
     }
 }
 
 /// An operation that certainly did not happen.
-public struct Refusal: Equatable, Sendable {
-    /// The error by which a write's condition speaks; any other says nothing about the item.
+public struct FailedOperation: Equatable, Sendable {
+    /// The error of a failed condition, which is the only error that reveals the item's state.
     public static let conditionFailed = "ConditionalCheckFailedException"
 
     public var id: UInt64
     public var time: HistoryTime
     public var error: TextName
     /// The item that the condition saw, if it was returned.
-    public var previous: Observed
+    public var previous: ObservedValue
 
-    public init(id: UInt64, error: TextName, previous: Observed = .unknown, time: HistoryTime) {
+    public init(id: UInt64, error: TextName, previous: ObservedValue = .unknown, time: HistoryTime) {
         self.id = id
         self.time = time
         self.error = error
@@ -204,8 +204,8 @@ public struct Refusal: Equatable, Sendable {
     }
 }
 
-/// An operation of which nobody knows whether it happened.
-public struct Doubt: Equatable, Sendable {
+/// An operation whose outcome is unknown.
+public struct IndeterminateOperation: Equatable, Sendable {
     public var id: UInt64
     public var time: HistoryTime
     public var error: TextName
@@ -217,8 +217,8 @@ public struct Doubt: Equatable, Sendable {
     }
 }
 
-/// A client that gave up, or that is given no answer.
-public struct Departure: Equatable, Sendable {
+/// An operation whose client gave up or gets no response.
+public struct AbandonedOperation: Equatable, Sendable {
     /// The operation that it waited for; the first one of a request for several.
     public var id: UInt64
     public var time: HistoryTime
@@ -229,15 +229,15 @@ public struct Departure: Equatable, Sendable {
     }
 }
 
-/// A table that a region has from now on; what it had under the name before is gone.
-public struct TableBirth: Equatable, Sendable {
+/// The creation of a table in a region, which replaces any earlier table of that name.
+public struct TableCreationEvent: Equatable, Sendable {
     public var table: TableName
     public var region: RegionRank
-    /// The region of whose table it is a replica; nil for a new table.
+    /// The source region of a new replica, or nil for a new table.
     public var origin: RegionRank?
-    /// It begins with items that no client wrote to it: it was restored or imported.
+    /// Whether the table begins with restored or imported items.
     public var isLoaded: Bool
-    /// It is a replica of a table that is strongly consistent over its regions.
+    /// Whether this is a replica of an MRSC table.
     public var isStrong: Bool
     public var time: HistoryTime
 
@@ -258,28 +258,28 @@ public struct TableBirth: Equatable, Sendable {
     }
 }
 
-/// What a replica did with a version.
+/// The action that a replica took on a version.
 public enum ApplyDecision: String, CaseIterable, Sendable {
-    /// It replaced what was there.
+    /// The version replaced the stored one.
     case applied
-    /// What was there was newer and stays.
+    /// The stored version was newer and stays.
     case older
-    /// It was there already.
+    /// The version was already stored.
     case same
 }
 
-/// One replica's decision about one version; a replica's lines stand in the order of its decisions.
-public struct Application: Equatable, Sendable {
+/// One replica's decision about one version, recorded in decision order.
+public struct ApplyEvent: Equatable, Sendable {
     /// The position in the partition's log; a node that restarts goes on, or repeats.
     public var sequence: UInt64
     public var time: HistoryTime?
-    public var stamp: HistoryStamp
+    public var timestamp: HistoryTimestamp
     /// The version it was compared with, if there was one and it is known.
-    public var against: HistoryStamp?
+    public var against: HistoryTimestamp?
     public var partition: UInt64
     public var key: KeyName
     /// Unknown when the item carries no name.
-    public var write: Observed
+    public var write: ObservedValue
     public var node: NodeName
     public var region: RegionRank
     public var isDelete: Bool
@@ -291,16 +291,16 @@ public struct Application: Equatable, Sendable {
         partition: UInt64,
         sequence: UInt64,
         key: KeyName,
-        write: Observed,
+        write: ObservedValue,
         isDelete: Bool = false,
-        stamp: HistoryStamp,
+        timestamp: HistoryTimestamp,
         decision: ApplyDecision,
-        against: HistoryStamp? = nil,
+        against: HistoryTimestamp? = nil,
         time: HistoryTime? = nil
     ) {
         self.sequence = sequence
         self.time = time
-        self.stamp = stamp
+        self.timestamp = timestamp
         self.against = against
         self.partition = partition
         self.key = key
@@ -312,40 +312,40 @@ public struct Application: Equatable, Sendable {
     }
 }
 
-/// A change that a trigger's function took; the same one may come again, and from other regions.
-public struct Delivery: Equatable, Sendable {
+/// A change that a trigger's function received, possibly again or from several regions.
+public struct TriggerDeliveryEvent: Equatable, Sendable {
     public var time: HistoryTime
-    public var stamp: HistoryStamp
+    public var timestamp: HistoryTimestamp
     public var key: KeyName
     /// The node that called the function, and its region.
     public var node: NodeName
     public var region: RegionRank
 
     public init(
-        of stamp: HistoryStamp,
+        of timestamp: HistoryTimestamp,
         key: KeyName,
         node: NodeName,
         region: RegionRank,
         time: HistoryTime
     ) {
         self.time = time
-        self.stamp = stamp
+        self.timestamp = timestamp
         self.key = key
         self.node = node
         self.region = region
     }
 }
 
-/// What one replica holds of one key at the end.
+/// One replica's final state of one key.
 ///
-/// A replica that should hold the key and has neither item nor tombstone says `.nothing` without a
-/// stamp: what is not said cannot be compared.
+/// A replica that should hold the key but has neither item nor tombstone reports `.nothing` without
+/// a timestamp, so that the absence can be compared.
 public struct FinalState: Equatable, Sendable {
     public var node: NodeName
     public var region: RegionRank
     public var key: KeyName
-    public var write: Observed
-    public var stamp: HistoryStamp?
+    public var write: ObservedValue
+    public var timestamp: HistoryTimestamp?
     /// A tombstone.
     public var isDelete: Bool
 
@@ -353,21 +353,21 @@ public struct FinalState: Equatable, Sendable {
         node: NodeName,
         region: RegionRank,
         key: KeyName,
-        write: Observed,
-        stamp: HistoryStamp?,
+        write: ObservedValue,
+        timestamp: HistoryTimestamp?,
         isDelete: Bool = false
     ) {
         self.node = node
         self.region = region
         self.key = key
         self.write = write
-        self.stamp = stamp
+        self.timestamp = timestamp
         self.isDelete = isDelete
     }
 }
 
-/// A line for people.
-public struct Remark: Equatable, Sendable {
+/// A human-readable message in a history.
+public struct HistoryNote: Equatable, Sendable {
     public var text: TextName
     public var time: HistoryTime?
 

@@ -2,7 +2,7 @@
 public struct KeyName: Hashable, Comparable, Sendable {
     public var number: UInt32
     public init(_ number: UInt32) { self.number = number }
-    public static func < (lhs: Self, rhs: Self) -> Bool { lhs.number < rhs.number }
+    public static func < (_ lhs: Self, _ rhs: Self) -> Bool { lhs.number < rhs.number }
 }
 
 /// A table, as a small number.
@@ -15,35 +15,35 @@ public struct TableName: Hashable, Sendable {
 public struct WriteName: Hashable, Comparable, Sendable {
     public var number: UInt32
     public init(_ number: UInt32) { self.number = number }
-    public static func < (lhs: Self, rhs: Self) -> Bool { lhs.number < rhs.number }
+    public static func < (_ lhs: Self, _ rhs: Self) -> Bool { lhs.number < rhs.number }
 }
 
 /// A node, as a small number.
 public struct NodeName: Hashable, Comparable, Sendable {
     public var number: UInt32
     public init(_ number: UInt32) { self.number = number }
-    public static func < (lhs: Self, rhs: Self) -> Bool { lhs.number < rhs.number }
+    public static func < (_ lhs: Self, _ rhs: Self) -> Bool { lhs.number < rhs.number }
 }
 
-/// An error or a remark, as a small number.
+/// An error or a note, as a small number.
 public struct TextName: Hashable, Sendable {
     public var number: UInt32
     public init(_ number: UInt32) { self.number = number }
 }
 
-/// The names of a history: each text is kept once and stands for a small number.
+/// Interns the names in a history as small numbers.
 ///
-/// Numbers are given in the order in which names first appear, so the same history has the same
-/// numbers. Names are bytes, whatever they hold.
+/// Numbers follow the order of first appearance, so they are deterministic. Names are arbitrary
+/// bytes.
 public struct HistoryNames: Sendable {
-    /// In the order of their ranks.
+    /// The region names, in rank order.
     public let regions: [String]
-    private var tables = NameTable()
+    private var tables = StringInterner()
     /// The table's number (4 bytes), then the key.
-    private var keys = NameTable()
-    private var writes = NameTable()
-    private var nodes = NameTable()
-    private var texts = NameTable()
+    private var keys = StringInterner()
+    private var writes = StringInterner()
+    private var nodes = StringInterner()
+    private var texts = StringInterner()
     private var scratch: [UInt8] = []
 
     public init(regions: [String]) { self.regions = regions }
@@ -62,11 +62,11 @@ public struct HistoryNames: Sendable {
         _ key: UnsafeRawBufferPointer,
         table: UnsafeRawBufferPointer
     ) -> KeyName {
-        let table = self.tables.number(of: table)
+        let table = self.tables.intern(table)
         self.scratch.removeAll(keepingCapacity: true)
         withUnsafeBytes(of: table.littleEndian) { self.scratch.append(contentsOf: $0) }
         self.scratch.append(contentsOf: key)
-        return KeyName(self.scratch.withUnsafeBytes { self.keys.number(of: $0) })
+        return KeyName(self.scratch.withUnsafeBytes { self.keys.intern($0) })
     }
 
     public mutating func write(_ text: String) -> WriteName { self.write(Array(text.utf8)) }
@@ -76,7 +76,7 @@ public struct HistoryNames: Sendable {
     }
 
     public mutating func write(_ text: UnsafeRawBufferPointer) -> WriteName {
-        WriteName(self.writes.number(of: text))
+        WriteName(self.writes.intern(text))
     }
 
     public mutating func node(_ text: String) -> NodeName {
@@ -84,7 +84,7 @@ public struct HistoryNames: Sendable {
     }
 
     public mutating func node(_ text: UnsafeRawBufferPointer) -> NodeName {
-        NodeName(self.nodes.number(of: text))
+        NodeName(self.nodes.intern(text))
     }
 
     public mutating func table(_ name: String) -> TableName {
@@ -92,7 +92,7 @@ public struct HistoryNames: Sendable {
     }
 
     public mutating func table(_ name: UnsafeRawBufferPointer) -> TableName {
-        TableName(self.tables.number(of: name))
+        TableName(self.tables.intern(name))
     }
 
     public mutating func text(_ text: String) -> TextName {
@@ -100,7 +100,7 @@ public struct HistoryNames: Sendable {
     }
 
     public mutating func text(_ text: UnsafeRawBufferPointer) -> TextName {
-        TextName(self.texts.number(of: text))
+        TextName(self.texts.intern(text))
     }
 
     // MARK: Reading them back
@@ -154,7 +154,7 @@ public struct HistoryNames: Sendable {
 }
 
 /// Texts end to end in one array, found by open addressing.
-struct NameTable: Sendable {
+struct StringInterner: Sendable {
     private var arena: [UInt8] = []
     /// Where each text ends; the first starts at zero.
     private var ends: [Int] = []
@@ -169,8 +169,8 @@ struct NameTable: Sendable {
         return self.arena[(index == 0 ? 0 : self.ends[index - 1])..<self.ends[index]]
     }
 
-    /// The text's number, a new one if it is new.
-    mutating func number(of text: UnsafeRawBufferPointer) -> UInt32 {
+    /// Returns the text's number, assigning one if the text is new.
+    mutating func intern(_ text: UnsafeRawBufferPointer) -> UInt32 {
         let hash = Self.hash(text)
         let mask = self.slots.count - 1
         var slot = Int(hash) & mask

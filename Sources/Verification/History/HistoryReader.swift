@@ -1,7 +1,7 @@
-/// Reads a history as a stream: give it bytes as they come, it hands on events as lines end.
+/// A streaming parser that emits a history event for each complete line.
 ///
-/// Strict: the first line is the header, every other line is an event of a known type with all that
-/// it needs, in regions that the header names. Memory is bounded by one line and the names.
+/// The first line must be the header. Every other line must be a complete event of a known type, in
+/// a region that the header names. Memory is bounded by one line plus the names.
 public struct HistoryReader {
     /// The longest line, in bytes.
     public static let lineBytesMax = 1 << 20
@@ -13,19 +13,19 @@ public struct HistoryReader {
     /// The number of the line read last, from one.
     public private(set) var line = 0
     private var hasHeader = false
-    /// Of the former part.
+    /// The header of the previous file, which this file must match.
     private var expected: HistoryHeader?
     /// By rank.
     private var regions: [[UInt8]] = []
-    private(set) var parser = LineParser()
+    private(set) var parser = HistoryLineParser()
     /// The beginning of a line whose end has not come.
     private var partial: [UInt8] = []
 
     public init() {}
 
-    /// Reads another part of a history, such as a node's apply log, whose names go on.
+    /// Reads another file of a history, such as a node's apply log, with the same interned names.
     ///
-    /// The parts must name the same regions.
+    /// The files must name the same regions.
     public init(continuing former: HistoryReader) {
         self.names = former.names
         self.expected = former.header
@@ -56,7 +56,7 @@ public struct HistoryReader {
         }
     }
 
-    /// Reads a last line without an end, and asks for what a history cannot lack.
+    /// Reads an unterminated last line, and verifies that there was a header.
     public mutating func finish(
         _ visit: (HistoryEvent, Int) throws(HistoryError) -> Void
     ) throws(HistoryError) {
@@ -103,7 +103,7 @@ public struct HistoryReader {
         if let event { try visit(event, self.line) }
     }
 
-    /// Nil for the header and for an empty line.
+    /// Parses a line, returning nil for the header or an empty line.
     private mutating func event(
         _ bytes: [UInt8],
         _ range: Range<Int>
@@ -162,7 +162,7 @@ public struct HistoryReader {
             guard expected.regions == regions else {
                 throw LineError("\"regions\" differ from those of the first file")
             }
-            guard self.header.belongs(with: expected) else {
+            guard self.header.isSameRecording(as: expected) else {
                 throw LineError(
                     "this file and the first are from different recordings; check them separately"
                 )
@@ -190,7 +190,7 @@ public struct HistoryReader {
         case .ok: return .ok(try self.completion())
         case .fail:
             return .fail(
-                Refusal(
+                FailedOperation(
                     id: try self.number(.id),
                     error: self.textName(.error),
                     previous: self.observed(.previous),
@@ -199,17 +199,17 @@ public struct HistoryReader {
             )
         case .info:
             let (id, error) = (try self.number(.id), self.textName(.error))
-            return .info(Doubt(id: id, error: error, time: try self.requiredTime()))
-        case .unheard: return .unheard(try self.departure())
-        case .left: return .left(try self.departure())
-        case .ask: return .ask(try self.pageRequest())
+            return .info(IndeterminateOperation(id: id, error: error, time: try self.requiredTime()))
+        case .unheard: return .responseDropped(try self.abandonedOperation())
+        case .left: return .abandoned(try self.abandonedOperation())
+        case .ask: return .pageRequest(try self.pageRequest())
         case .row:
             return .row(
                 PageRow(
                     id: try self.number(.id),
                     key: try self.key(),
                     write: self.observed(.write),
-                    place: self.optionalName(.place)
+                    indexKey: self.optionalName(.place)
                 )
             )
         case .page:
@@ -221,24 +221,24 @@ public struct HistoryReader {
             let region = try self.region()
             var origin: RegionRank?
             if case .name = self.parser[.from] { origin = try self.region(.from) }
-            var birth = TableBirth(name, in: region, from: origin, time: try self.requiredTime())
-            birth.isLoaded = self.flag(.loaded)
-            birth.isStrong = self.flag(.strong)
-            return .table(birth)
+            var creation = TableCreationEvent(name, in: region, from: origin, time: try self.requiredTime())
+            creation.isLoaded = self.flag(.loaded)
+            creation.isStrong = self.flag(.strong)
+            return .table(creation)
         case .disassociate:
             let (name, region) = (try self.table(), try self.region())
             return .disassociate(.init(name, in: region, time: try self.requiredTime()))
-        case .apply: return .apply(try self.application())
+        case .apply: return .apply(try self.applyEvent())
         case .delivery: return .delivery(try self.delivery())
         case .final: return .final(try self.finalState())
-        case .fault: return .fault(Remark(self.textName(.text), time: self.time))
-        case .heal: return .heal(Remark(self.textName(.text), time: self.time))
-        case .note: return .note(Remark(self.textName(.text), time: self.time))
+        case .fault: return .fault(HistoryNote(self.textName(.text), time: self.time))
+        case .heal: return .heal(HistoryNote(self.textName(.text), time: self.time))
+        case .note: return .note(HistoryNote(self.textName(.text), time: self.time))
         }
     }
 
-    private func departure() throws(LineError) -> Departure {
-        Departure(id: try self.number(.id), time: try self.requiredTime())
+    private func abandonedOperation() throws(LineError) -> AbandonedOperation {
+        AbandonedOperation(id: try self.number(.id), time: try self.requiredTime())
     }
 
     private mutating func completion() throws(LineError) -> Completion {
@@ -246,19 +246,19 @@ public struct HistoryReader {
             id: try self.number(.id),
             write: self.observed(.write),
             previous: self.observed(.previous),
-            stamp: try self.stamp(.stamp),
+            timestamp: try self.timestamp(.stamp),
             time: try self.requiredTime()
         )
     }
 
-    private static let types = HistoryWord.all(of: LineType.self)
-    private static let operations = HistoryWord.all(of: OperationKind.self)
-    private static let effects = HistoryWord.all(of: UpdateEffect.self)
-    private static let decisions = HistoryWord.all(of: ApplyDecision.self)
+    private static let types = HistoryKeyword.all(of: LineType.self)
+    private static let operations = HistoryKeyword.all(of: OperationKind.self)
+    private static let effects = HistoryKeyword.all(of: UpdateEffect.self)
+    private static let decisions = HistoryKeyword.all(of: ApplyDecision.self)
 
     private mutating func invocation() throws(LineError) -> Invocation {
         let allowed = "put, update, delete or get"
-        let operation = try self.word(.operation, among: Self.operations, allowed)
+        let operation = try self.keyword(.operation, among: Self.operations, allowed)
         var write: WriteName?
         if operation.isWrite {
             guard case .write(let name) = self.observed(.write) else {
@@ -290,17 +290,17 @@ public struct HistoryReader {
         request.update = self.optionalName(.updateExpression)
         request.condition = self.optionalName(.conditionExpression)
         if case .name = self.parser[.effect] {
-            request.effect = try self.word(.effect, among: Self.effects, "increment or append")
+            request.effect = try self.keyword(.effect, among: Self.effects, "increment or append")
         }
         if case .number(let digest) = self.parser[.digest] { request.digest = digest }
         request.value = self.optionalName(.value)
         return request
     }
 
-    private mutating func application() throws(LineError) -> Application {
-        let decision = try self.word(.decision, among: Self.decisions, "applied, older or same")
-        guard let stamp = try self.stamp(.stamp) else { throw self.missing(.stamp) }
-        return Application(
+    private mutating func applyEvent() throws(LineError) -> ApplyEvent {
+        let decision = try self.keyword(.decision, among: Self.decisions, "applied, older or same")
+        guard let timestamp = try self.timestamp(.stamp) else { throw self.missingFieldError(.stamp) }
+        return ApplyEvent(
             node: try self.node(),
             region: try self.region(),
             partition: try self.number(.partition),
@@ -308,17 +308,17 @@ public struct HistoryReader {
             key: try self.key(),
             write: self.observed(.write),
             isDelete: self.flag(.delete),
-            stamp: stamp,
+            timestamp: timestamp,
             decision: decision,
-            against: try self.stamp(.against),
+            against: try self.timestamp(.against),
             time: self.time
         )
     }
 
-    private mutating func delivery() throws(LineError) -> Delivery {
-        guard let stamp = try self.stamp(.stamp) else { throw self.missing(.stamp) }
-        return Delivery(
-            of: stamp,
+    private mutating func delivery() throws(LineError) -> TriggerDeliveryEvent {
+        guard let timestamp = try self.timestamp(.stamp) else { throw self.missingFieldError(.stamp) }
+        return TriggerDeliveryEvent(
+            of: timestamp,
             key: try self.key(),
             node: try self.node(),
             region: try self.region(),
@@ -332,26 +332,26 @@ public struct HistoryReader {
             region: try self.region(),
             key: try self.key(),
             write: self.observed(.write),
-            stamp: try self.stamp(.stamp),
+            timestamp: try self.timestamp(.stamp),
             isDelete: self.flag(.delete)
         )
     }
 
     // MARK: Fields
 
-    func missing(_ field: HistoryField) -> LineError {
+    func missingFieldError(_ field: HistoryField) -> LineError {
         LineError("\(field.label) is missing")
     }
 
     func range(_ field: HistoryField) throws(LineError) -> Range<Int> {
-        guard case .name(let range) = self.parser[field] else { throw self.missing(field) }
+        guard case .name(let range) = self.parser[field] else { throw self.missingFieldError(field) }
         return range
     }
 
-    /// One of the words that a field may hold.
-    func word<Value>(
+    /// Parses a field that must hold one of the known keywords.
+    func keyword<Value>(
         _ field: HistoryField,
-        among known: [HistoryWord<Value>],
+        among known: [HistoryKeyword<Value>],
         _ allowed: String
     ) throws(LineError) -> Value {
         let text = self.parser.text[try self.range(field)]
@@ -366,20 +366,20 @@ public struct HistoryReader {
     }
 
     func number(_ field: HistoryField) throws(LineError) -> UInt64 {
-        guard case .number(let number) = self.parser[field] else { throw self.missing(field) }
+        guard case .number(let number) = self.parser[field] else { throw self.missingFieldError(field) }
         return number
     }
 
     func flag(_ field: HistoryField) -> Bool { self.parser[field] == .flag(true) }
 
-    private func stamp(_ field: HistoryField) throws(LineError) -> HistoryStamp? {
-        guard case .stamp(let stamp) = self.parser[field] else { return nil }
-        guard Int(stamp.region) < self.header.regions.count else {
+    private func timestamp(_ field: HistoryField) throws(LineError) -> HistoryTimestamp? {
+        guard case .timestamp(let timestamp) = self.parser[field] else { return nil }
+        guard Int(timestamp.region) < self.header.regions.count else {
             throw LineError(
-                "\(field.label) refers to region \(stamp.region), which is not in the header"
+                "\(field.label) refers to region \(timestamp.region), which is not in the header"
             )
         }
-        return stamp
+        return timestamp
     }
 
     private var time: HistoryTime? {
@@ -428,11 +428,11 @@ public struct HistoryReader {
         }
     }
 
-    private mutating func observed(_ field: HistoryField) -> Observed {
+    private mutating func observed(_ field: HistoryField) -> ObservedValue {
         switch self.parser[field] {
         case .null: .nothing
         case .name(let range): .write(self.writeName(range))
-        case .absent, .number, .flag, .names, .stamp, .previous, .exists: .unknown
+        case .absent, .number, .flag, .names, .timestamp, .previous, .exists: .unknown
         }
     }
 
@@ -446,7 +446,7 @@ public struct HistoryReader {
         switch self.parser[.condition] {
         case .previous(let range): .previous(self.writeName(range))
         case .exists(let exists): .exists(exists)
-        case .absent, .null, .number, .flag, .name, .names, .stamp: .none
+        case .absent, .null, .number, .flag, .name, .names, .timestamp: .none
         }
     }
 
@@ -458,13 +458,13 @@ public struct HistoryReader {
         return client
     }
 
-    /// Nil when the line has none.
+    /// Interns a field's text, or returns nil if the field is absent.
     mutating func optionalName(_ field: HistoryField) -> TextName? {
         guard case .name = self.parser[field] else { return nil }
         return self.textName(field)
     }
 
-    /// Empty when the line has none.
+    /// Interns a field's text, or the empty string if the field is absent.
     private mutating func textName(_ field: HistoryField) -> TextName {
         guard case .name(let range) = self.parser[field] else { return self.names.text("") }
         return self.parser.text.withUnsafeBytes { text in
@@ -473,8 +473,8 @@ public struct HistoryReader {
     }
 }
 
-/// A word of histories as bytes: comparing those makes no strings.
-struct HistoryWord<Value: RawRepresentable<String> & CaseIterable & Sendable>: Sendable {
+/// An enum case with its keyword as bytes, so that matching allocates no strings.
+struct HistoryKeyword<Value: RawRepresentable<String> & CaseIterable & Sendable>: Sendable {
     let bytes: [UInt8]
     let value: Value
 

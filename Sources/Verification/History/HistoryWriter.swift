@@ -17,25 +17,25 @@ public struct HistoryWriter: Sendable {
         case .simulation: self.clock = "virtual"
         case .gateway: self.clock = "monotonic"
         }
-        self.raw("{\"type\":\"history\",\"format\":")
-        self.decimal(HistoryHeader.format)
+        self.appendRaw("{\"type\":\"history\",\"format\":")
+        self.appendDecimal(HistoryHeader.format)
         let texts: [(StaticString, String?)] = [
             ("host", header.host.rawValue), ("seed", header.seed),
             ("recording", header.recording), ("topology", header.topology),
         ]
-        for case (let name, let text?) in texts { self.field(name, text: ArraySlice(text.utf8)) }
-        self.raw(",\"regions\":[")
+        for case (let name, let text?) in texts { self.appendField(name, text: ArraySlice(text.utf8)) }
+        self.appendRaw(",\"regions\":[")
         for (rank, region) in header.regions.enumerated() {
             if rank > 0 { self.bytes.append(UInt8(ascii: ",")) }
-            self.string(Array(region.utf8)[...])
+            self.appendString(Array(region.utf8)[...])
         }
-        self.raw("]}\n")
+        self.appendRaw("]}\n")
     }
 
     public var pendingBytes: Int { self.bytes.count }
 
-    /// What was written since the last call.
-    public mutating func take() -> [UInt8] {
+    /// Returns and clears the bytes written since the last call.
+    public mutating func takeBytes() -> [UInt8] {
         let taken = self.bytes
         self.bytes = []
         return taken
@@ -45,168 +45,168 @@ public struct HistoryWriter: Sendable {
         switch event {
         case .invoke(let invocation): self.append(invocation, names)
         case .ok(let completion): self.append(completion, names)
-        case .fail(let refusal):
-            self.raw("{\"type\":\"fail\"")
-            self.field("id", refusal.id)
-            self.field("error", text: names.slice(refusal.error))
-            self.field("previous", refusal.previous, names)
-            self.field(self.clock, refusal.time)
-        case .info(let doubt):
-            self.raw("{\"type\":\"info\"")
-            self.field("id", doubt.id)
-            self.field("error", text: names.slice(doubt.error))
-            self.field(self.clock, doubt.time)
-        case .unheard(let departure), .left(let departure):
-            let isLeft = if case .left = event { true } else { false }
-            self.raw(isLeft ? "{\"type\":\"left\"" : "{\"type\":\"unheard\"")
-            self.field("id", departure.id)
-            self.field(self.clock, departure.time)
-        case .ask(let request): self.append(request, names)
+        case .fail(let rejection):
+            self.appendRaw("{\"type\":\"fail\"")
+            self.appendField("id", rejection.id)
+            self.appendField("error", text: names.slice(rejection.error))
+            self.appendField("previous", rejection.previous, names)
+            self.appendField(self.clock, rejection.time)
+        case .info(let info):
+            self.appendRaw("{\"type\":\"info\"")
+            self.appendField("id", info.id)
+            self.appendField("error", text: names.slice(info.error))
+            self.appendField(self.clock, info.time)
+        case .responseDropped(let departure), .abandoned(let departure):
+            let isLeft = if case .abandoned = event { true } else { false }
+            self.appendRaw(isLeft ? "{\"type\":\"left\"" : "{\"type\":\"unheard\"")
+            self.appendField("id", departure.id)
+            self.appendField(self.clock, departure.time)
+        case .pageRequest(let request): self.append(request, names)
         case .row(let row):
-            self.raw("{\"type\":\"row\"")
-            self.field("id", row.id)
-            self.field(key: row.key, names)
-            self.field("write", row.write, names)
-            if let place = row.place { self.field("place", text: names.slice(place)) }
+            self.appendRaw("{\"type\":\"row\"")
+            self.appendField("id", row.id)
+            self.appendField(key: row.key, names)
+            self.appendField("write", row.write, names)
+            if let indexKey = row.indexKey { self.appendField("place", text: names.slice(indexKey)) }
         case .page(let end):
-            self.raw("{\"type\":\"page\"")
-            self.field("id", end.id)
-            if let last = end.last { self.field("last", text: names.slice(last)) }
-            self.field(self.clock, end.time)
+            self.appendRaw("{\"type\":\"page\"")
+            self.appendField("id", end.id)
+            if let last = end.last { self.appendField("last", text: names.slice(last)) }
+            self.appendField(self.clock, end.time)
         case .settled(let time):
-            self.raw("{\"type\":\"settled\"")
-            self.field(self.clock, time)
-        case .table(let birth):
-            self.raw("{\"type\":\"table\"")
-            self.field("region", text: self.region(birth.region))
-            self.field("table", text: names.slice(birth.table))
-            if let origin = birth.origin { self.field("from", text: self.region(origin)) }
-            if birth.isLoaded { self.raw(",\"loaded\":true") }
-            if birth.isStrong { self.raw(",\"strong\":true") }
-            self.field(self.clock, birth.time)
+            self.appendRaw("{\"type\":\"settled\"")
+            self.appendField(self.clock, time)
+        case .table(let creation):
+            self.appendRaw("{\"type\":\"table\"")
+            self.appendField("region", text: self.region(creation.region))
+            self.appendField("table", text: names.slice(creation.table))
+            if let origin = creation.origin { self.appendField("from", text: self.region(origin)) }
+            if creation.isLoaded { self.appendRaw(",\"loaded\":true") }
+            if creation.isStrong { self.appendRaw(",\"strong\":true") }
+            self.appendField(self.clock, creation.time)
         case .disassociate(let request):
-            self.raw("{\"type\":\"disassociate\"")
-            self.field("region", text: self.region(request.region))
-            self.field("table", text: names.slice(request.table))
-            self.field(self.clock, request.time)
+            self.appendRaw("{\"type\":\"disassociate\"")
+            self.appendField("region", text: self.region(request.region))
+            self.appendField("table", text: names.slice(request.table))
+            self.appendField(self.clock, request.time)
         case .apply(let application): self.append(application, names)
         case .delivery(let delivery):
-            self.raw("{\"type\":\"delivery\"")
-            self.field("node", text: names.slice(delivery.node))
-            self.field("region", text: self.region(delivery.region))
-            self.field(key: delivery.key, names)
-            self.field("stamp", delivery.stamp)
-            self.field(self.clock, delivery.time)
+            self.appendRaw("{\"type\":\"delivery\"")
+            self.appendField("node", text: names.slice(delivery.node))
+            self.appendField("region", text: self.region(delivery.region))
+            self.appendField(key: delivery.key, names)
+            self.appendField("stamp", delivery.timestamp)
+            self.appendField(self.clock, delivery.time)
         case .final(let state): self.append(state, names)
-        case .fault(let remark): self.append("fault", remark, names)
-        case .heal(let remark): self.append("heal", remark, names)
-        case .note(let remark): self.append("note", remark, names)
+        case .fault(let note): self.append("fault", note, names)
+        case .heal(let note): self.append("heal", note, names)
+        case .note(let note): self.append("note", note, names)
         }
-        self.raw("}\n")
+        self.appendRaw("}\n")
     }
 
     private mutating func append(_ invocation: Invocation, _ names: HistoryNames) {
-        self.raw("{\"type\":\"invoke\"")
-        self.field("id", invocation.id)
-        self.field("client", UInt64(invocation.client))
-        self.field("region", text: self.region(invocation.region))
-        self.field("operation", word: invocation.operation.rawValue)
-        self.field(key: invocation.key, names)
-        if let write = invocation.write { self.field("write", text: names.slice(write)) }
+        self.appendRaw("{\"type\":\"invoke\"")
+        self.appendField("id", invocation.id)
+        self.appendField("client", UInt64(invocation.client))
+        self.appendField("region", text: self.region(invocation.region))
+        self.appendField("operation", word: invocation.operation.rawValue)
+        self.appendField(key: invocation.key, names)
+        if let write = invocation.write { self.appendField("write", text: names.slice(write)) }
         switch invocation.condition {
         case .none: break
         case .previous(let write):
-            self.raw(",\"condition\":{\"previous\":")
-            self.string(names.slice(write))
-            self.raw("}")
+            self.appendRaw(",\"condition\":{\"previous\":")
+            self.appendString(names.slice(write))
+            self.appendRaw("}")
         case .exists(let exists):
-            self.raw(",\"condition\":{\"exists\":")
-            self.raw(exists ? "true}" : "false}")
+            self.appendRaw(",\"condition\":{\"exists\":")
+            self.appendRaw(exists ? "true}" : "false}")
         }
-        if invocation.isConsistent { self.raw(",\"consistent\":true") }
-        if let transaction = invocation.transaction { self.field("transaction", transaction) }
+        if invocation.isConsistent { self.appendRaw(",\"consistent\":true") }
+        if let transaction = invocation.transaction { self.appendField("transaction", transaction) }
         if let request = invocation.request { self.append(request, names) }
-        self.field(self.clock, invocation.time)
+        self.appendField(self.clock, invocation.time)
     }
 
     private mutating func append(_ request: WriteRequest, _ names: HistoryNames) {
-        self.field("api", text: names.slice(request.api))
-        if let text = request.update { self.field("updateExpression", text: names.slice(text)) }
+        self.appendField("api", text: names.slice(request.api))
+        if let text = request.update { self.appendField("updateExpression", text: names.slice(text)) }
         if let text = request.condition {
-            self.field("conditionExpression", text: names.slice(text))
+            self.appendField("conditionExpression", text: names.slice(text))
         }
-        if let effect = request.effect { self.field("effect", word: effect.rawValue) }
-        if let digest = request.digest { self.field("digest", digest) }
-        if let text = request.value { self.field("value", text: names.slice(text)) }
+        if let effect = request.effect { self.appendField("effect", word: effect.rawValue) }
+        if let digest = request.digest { self.appendField("digest", digest) }
+        if let text = request.value { self.appendField("value", text: names.slice(text)) }
     }
 
     private mutating func append(_ request: PageRequest, _ names: HistoryNames) {
-        self.raw("{\"type\":\"ask\"")
-        self.field("id", request.id)
-        self.field("client", UInt64(request.client))
-        self.field("region", text: self.region(request.region))
-        self.field("table", text: names.slice(request.table))
-        if let index = request.index { self.field("index", text: names.slice(index)) }
-        self.field("order", text: names.slice(request.order))
-        if let prefix = request.prefix { self.field("prefix", text: names.slice(prefix)) }
+        self.appendRaw("{\"type\":\"ask\"")
+        self.appendField("id", request.id)
+        self.appendField("client", UInt64(request.client))
+        self.appendField("region", text: self.region(request.region))
+        self.appendField("table", text: names.slice(request.table))
+        if let index = request.index { self.appendField("index", text: names.slice(index)) }
+        self.appendField("order", text: names.slice(request.order))
+        if let prefix = request.prefix { self.appendField("prefix", text: names.slice(prefix)) }
         if let range = request.range {
-            self.field("where", word: range.relation.rawValue)
-            self.field("from", text: names.slice(range.from))
-            if let to = range.to { self.field("to", text: names.slice(to)) }
+            self.appendField("where", word: range.relation.rawValue)
+            self.appendField("from", text: names.slice(range.from))
+            if let to = range.to { self.appendField("to", text: names.slice(to)) }
         }
         if let segment = request.segment {
-            self.field("segment", segment.number)
-            self.field("segments", segment.count)
+            self.appendField("segment", segment.number)
+            self.appendField("segments", segment.count)
         }
-        if let filter = request.filter { self.field("filter", text: names.slice(filter)) }
-        if request.isPartial { self.raw(",\"partial\":true") }
-        if request.isBackward { self.raw(",\"backward\":true") }
-        if request.isConsistent { self.raw(",\"consistent\":true") }
-        if let limit = request.limit { self.field("limit", limit) }
-        if let after = request.after { self.field("after", text: names.slice(after)) }
-        self.field(self.clock, request.time)
+        if let filter = request.filter { self.appendField("filter", text: names.slice(filter)) }
+        if request.isPartial { self.appendRaw(",\"partial\":true") }
+        if request.isBackward { self.appendRaw(",\"backward\":true") }
+        if request.isConsistent { self.appendRaw(",\"consistent\":true") }
+        if let limit = request.limit { self.appendField("limit", limit) }
+        if let after = request.after { self.appendField("after", text: names.slice(after)) }
+        self.appendField(self.clock, request.time)
     }
 
     private mutating func append(_ completion: Completion, _ names: HistoryNames) {
-        self.raw("{\"type\":\"ok\"")
-        self.field("id", completion.id)
-        self.field("write", completion.write, names)
-        self.field("previous", completion.previous, names)
-        if let stamp = completion.stamp { self.field("stamp", stamp) }
-        self.field(self.clock, completion.time)
+        self.appendRaw("{\"type\":\"ok\"")
+        self.appendField("id", completion.id)
+        self.appendField("write", completion.write, names)
+        self.appendField("previous", completion.previous, names)
+        if let timestamp = completion.timestamp { self.appendField("stamp", timestamp) }
+        self.appendField(self.clock, completion.time)
     }
 
-    private mutating func append(_ application: Application, _ names: HistoryNames) {
-        self.raw("{\"type\":\"apply\"")
-        self.field("node", text: names.slice(application.node))
-        self.field("region", text: self.region(application.region))
-        self.field("partition", application.partition)
-        self.field("sequence", application.sequence)
-        self.field(key: application.key, names)
-        self.field("write", application.write, names)
-        if application.isDelete { self.raw(",\"delete\":true") }
-        self.field("stamp", application.stamp)
-        self.field("decision", word: application.decision.rawValue)
-        if let against = application.against { self.field("against", against) }
-        if let time = application.time { self.field(self.clock, time) }
+    private mutating func append(_ application: ApplyEvent, _ names: HistoryNames) {
+        self.appendRaw("{\"type\":\"apply\"")
+        self.appendField("node", text: names.slice(application.node))
+        self.appendField("region", text: self.region(application.region))
+        self.appendField("partition", application.partition)
+        self.appendField("sequence", application.sequence)
+        self.appendField(key: application.key, names)
+        self.appendField("write", application.write, names)
+        if application.isDelete { self.appendRaw(",\"delete\":true") }
+        self.appendField("stamp", application.timestamp)
+        self.appendField("decision", word: application.decision.rawValue)
+        if let against = application.against { self.appendField("against", against) }
+        if let time = application.time { self.appendField(self.clock, time) }
     }
 
     private mutating func append(_ state: FinalState, _ names: HistoryNames) {
-        self.raw("{\"type\":\"final\"")
-        self.field("node", text: names.slice(state.node))
-        self.field("region", text: self.region(state.region))
-        self.field(key: state.key, names)
-        self.field("write", state.write, names)
-        if let stamp = state.stamp { self.field("stamp", stamp) }
-        self.raw(state.isDelete ? ",\"delete\":true" : ",\"delete\":false")
+        self.appendRaw("{\"type\":\"final\"")
+        self.appendField("node", text: names.slice(state.node))
+        self.appendField("region", text: self.region(state.region))
+        self.appendField(key: state.key, names)
+        self.appendField("write", state.write, names)
+        if let timestamp = state.timestamp { self.appendField("stamp", timestamp) }
+        self.appendRaw(state.isDelete ? ",\"delete\":true" : ",\"delete\":false")
     }
 
-    private mutating func append(_ type: StaticString, _ remark: Remark, _ names: HistoryNames) {
-        self.raw("{\"type\":\"")
-        self.raw(type)
-        self.raw("\"")
-        self.field("text", text: names.slice(remark.text))
-        if let time = remark.time { self.field(self.clock, time) }
+    private mutating func append(_ type: StaticString, _ note: HistoryNote, _ names: HistoryNames) {
+        self.appendRaw("{\"type\":\"")
+        self.appendRaw(type)
+        self.appendRaw("\"")
+        self.appendField("text", text: names.slice(note.text))
+        if let time = note.time { self.appendField(self.clock, time) }
     }
 
     private func region(_ rank: RegionRank) -> ArraySlice<UInt8> {
@@ -216,61 +216,61 @@ public struct HistoryWriter: Sendable {
 
     // MARK: JSON
 
-    private mutating func raw(_ text: StaticString) {
+    private mutating func appendRaw(_ text: StaticString) {
         self.bytes.append(
             contentsOf: UnsafeBufferPointer(start: text.utf8Start, count: text.utf8CodeUnitCount)
         )
     }
 
-    private mutating func name(_ name: StaticString) {
-        self.raw(",\"")
-        self.raw(name)
-        self.raw("\":")
+    private mutating func appendFieldName(_ name: StaticString) {
+        self.appendRaw(",\"")
+        self.appendRaw(name)
+        self.appendRaw("\":")
     }
 
-    private mutating func field(_ name: StaticString, _ number: UInt64) {
-        self.name(name)
-        self.decimal(number)
+    private mutating func appendField(_ name: StaticString, _ number: UInt64) {
+        self.appendFieldName(name)
+        self.appendDecimal(number)
     }
 
-    private mutating func field(_ name: StaticString, text: ArraySlice<UInt8>) {
-        self.name(name)
-        self.string(text)
+    private mutating func appendField(_ name: StaticString, text: ArraySlice<UInt8>) {
+        self.appendFieldName(name)
+        self.appendString(text)
     }
 
     /// A word that needs no escapes.
-    private mutating func field(_ name: StaticString, word: String) {
-        self.name(name)
-        self.raw("\"")
+    private mutating func appendField(_ name: StaticString, word: String) {
+        self.appendFieldName(name)
+        self.appendRaw("\"")
         self.bytes.append(contentsOf: word.utf8)
-        self.raw("\"")
+        self.appendRaw("\"")
     }
 
-    private mutating func field(_ name: StaticString, _ observed: Observed, _ names: HistoryNames) {
+    private mutating func appendField(_ name: StaticString, _ observed: ObservedValue, _ names: HistoryNames) {
         switch observed {
         case .unknown: break
         case .nothing:
-            self.name(name)
-            self.raw("null")
-        case .write(let write): self.field(name, text: names.slice(write))
+            self.appendFieldName(name)
+            self.appendRaw("null")
+        case .write(let write): self.appendField(name, text: names.slice(write))
         }
     }
 
-    private mutating func field(_ name: StaticString, _ stamp: HistoryStamp) {
-        self.name(name)
-        self.raw("[")
-        self.decimal(stamp.time)
-        self.raw(",")
-        self.decimal(UInt64(stamp.region))
-        self.raw("]")
+    private mutating func appendField(_ name: StaticString, _ timestamp: HistoryTimestamp) {
+        self.appendFieldName(name)
+        self.appendRaw("[")
+        self.appendDecimal(timestamp.time)
+        self.appendRaw(",")
+        self.appendDecimal(UInt64(timestamp.region))
+        self.appendRaw("]")
     }
 
-    private mutating func field(key: KeyName, _ names: HistoryNames) {
-        self.field("table", text: names.tableSlice(key))
-        self.field("key", text: names.slice(key))
+    private mutating func appendField(key: KeyName, _ names: HistoryNames) {
+        self.appendField("table", text: names.tableSlice(key))
+        self.appendField("key", text: names.slice(key))
     }
 
-    private mutating func decimal(_ number: UInt64) {
+    private mutating func appendDecimal(_ number: UInt64) {
         let start = self.bytes.count
         var rest = number
         repeat {
@@ -280,7 +280,7 @@ public struct HistoryWriter: Sendable {
         self.bytes[start...].reverse()
     }
 
-    private mutating func string(_ text: ArraySlice<UInt8>) {
+    private mutating func appendString(_ text: ArraySlice<UInt8>) {
         self.bytes.append(UInt8(ascii: "\""))
         text.withUnsafeBytes { text in
             var index = 0
@@ -297,7 +297,7 @@ public struct HistoryWriter: Sendable {
                     self.bytes.append(byte)
                     index += 1
                 case ..<0x20:
-                    self.escape(0, byte)
+                    self.appendEscape(high: 0, low: byte)
                     index += 1
                 default:
                     let length = UTF8Sequence.length(in: text, at: index)
@@ -305,7 +305,7 @@ public struct HistoryWriter: Sendable {
                         self.bytes.append(contentsOf: text[index..<index + length])
                         index += length
                     } else {
-                        self.escape(0xDC, byte)
+                        self.appendEscape(high: 0xDC, low: byte)
                         index += 1
                     }
                 }
@@ -319,8 +319,8 @@ public struct HistoryWriter: Sendable {
         byte >= 0x20 && byte < 0x80 && byte != UInt8(ascii: "\"") && byte != UInt8(ascii: "\\")
     }
 
-    private mutating func escape(_ high: UInt8, _ low: UInt8) {
-        self.raw("\\u")
+    private mutating func appendEscape(high: UInt8, low: UInt8) {
+        self.appendRaw("\\u")
         for nibble in [high >> 4, high & 15, low >> 4, low & 15] {
             self.bytes.append(
                 nibble < 10 ? UInt8(ascii: "0") + nibble : UInt8(ascii: "a") + nibble - 10

@@ -7,26 +7,26 @@ public struct PageRequest: Hashable, Sendable {
     public var id: UInt64
     public var time: HistoryTime
     public var client: UInt32
-    /// The region that was asked.
+    /// The region that received the request.
     public var region: RegionRank
     public var table: TableName
-    /// Nil: the table itself.
+    /// The secondary index, or nil for the base table.
     public var index: TextName?
     /// One letter for each key attribute of what is read: `S`, `N` or `B`.
     public var order: TextName
-    /// What the keys of all rows of a query begin with; nil: a scan.
+    /// The key prefix of all rows of a query, or nil for a scan.
     public var prefix: TextName?
-    /// What the next key attribute has to be.
+    /// The condition on the key attribute after the prefix.
     public var range: RowRange?
     public var isBackward = false
     public var limit: UInt64?
-    public var segment: ScanPart?
+    public var segment: HistoryScanSegment?
     /// Only items whose write's name contains this.
     public var filter: TextName?
     /// A filter leaves out rows, and the history does not tell which.
     public var isPartial = false
     public var isConsistent = false
-    /// The ``PageEnd/last`` behind which the page begins.
+    /// The ``PageEnd/last`` after which the page begins.
     public var after: TextName?
 
     public init(
@@ -68,8 +68,8 @@ public struct RowRange: Hashable, Sendable {
     }
 }
 
-/// One of so many parts of a parallel scan.
-public struct ScanPart: Hashable, Sendable {
+/// One segment of a parallel scan.
+public struct HistoryScanSegment: Hashable, Sendable {
     public var number: UInt64
     public var count: UInt64
 
@@ -79,21 +79,23 @@ public struct ScanPart: Hashable, Sendable {
     }
 }
 
-/// An item that a page shows; a page's rows stand together, in their order, before its end.
+/// An item in a page.
+///
+/// A page's rows are recorded contiguously and in order, before its end.
 public struct PageRow: Equatable, Sendable {
     /// The page's request.
     public var id: UInt64
     public var key: KeyName
     /// Unknown when the row does not say which write made it.
-    public var write: Observed
+    public var write: ObservedValue
     /// The values of an index's key attributes; nil in a page of the table itself.
-    public var place: TextName?
+    public var indexKey: TextName?
 
-    public init(id: UInt64, key: KeyName, write: Observed, place: TextName? = nil) {
+    public init(id: UInt64, key: KeyName, write: ObservedValue, indexKey: TextName? = nil) {
         self.id = id
         self.key = key
         self.write = write
-        self.place = place
+        self.indexKey = indexKey
     }
 }
 
@@ -101,7 +103,7 @@ public struct PageRow: Equatable, Sendable {
 public struct PageEnd: Equatable, Sendable {
     public var id: UInt64
     public var time: HistoryTime
-    /// Where the next page begins; nil: there is nothing more.
+    /// The start key of the next page, or nil for the last page.
     public var last: TextName?
 
     public init(id: UInt64, last: TextName?, time: HistoryTime) {

@@ -11,13 +11,13 @@ import Testing
         errorShapes: ["Old": "NewException"]
     )
 
-    private func query(_ form: String) -> Conversation {
-        Conversation(ServiceCall(region: "r", body: Array(form.utf8)), Self.model)
+    private func query(_ form: String) -> MultiProtocolCall {
+        MultiProtocolCall(ServiceCall(region: "r", body: Array(form.utf8)), Self.model)
     }
 
-    private func cbor(_ hex: String) -> Conversation {
+    private func cbor(_ hex: String) -> MultiProtocolCall {
         let call = ServiceCall(region: "r", path: "/service/S/operation/Get", body: bytes(hex: hex))
-        return Conversation(call, Self.model)
+        return MultiProtocolCall(call, Self.model)
     }
 
     @Test func aFormIsATreeWithListsInTheOrderOfTheirNumbers() {
@@ -53,7 +53,7 @@ import Testing
     }
 
     @Test func anErrorHasItsShapeAndItsOldCode() {
-        let talk = Conversation(ServiceCall(region: "r", target: "S.Get"), Self.model)
+        let talk = MultiProtocolCall(ServiceCall(region: "r", target: "S.Get"), Self.model)
         let reply = talk.reply(ServiceFailure("Old", "no"), id: "1")
         #expect(reply.json == ["__type": "com.example#NewException", "message": "no"])
         #expect(reply.headers == [ServiceCall.Parameter("x-amzn-query-error", "Old;Sender")])

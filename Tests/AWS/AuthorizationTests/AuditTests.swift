@@ -39,7 +39,7 @@ import Testing
 
     @Test("of items only keys and names are kept", arguments: Self.parameters)
     func values(_ row: Row) throws {
-        let kept = Parameters.ofData(try Scene.json(row.testDescription)) {
+        let kept = AuditParameters.forDataEvent(try Scene.json(row.testDescription)) {
             $0 == "Things" ? ["pk", "sk"] : []
         }
         let expected = row.expected.replacingOccurrences(of: "*", with: "***(Redacted)")
@@ -48,10 +48,10 @@ import Testing
 
     @Test("the values of an export's filter are not kept") func control() throws {
         let json = try Scene.json(#"{"FilterSpecification":{$VALUES:{":a":{"S":"hidden"}}}}"#)
-        #expect(Scene.text(Parameters.ofControl(json)) == #"{"filterSpecification":{}}"#)
+        #expect(Scene.text(AuditParameters.forManagementEvent(json)) == #"{"filterSpecification":{}}"#)
     }
 
-    static func record(_ request: String, status: Int = 200, answer: String = "{}") throws
+    static func record(_ request: String, status: Int = 200, response: String = "{}") throws
         -> TrailRecord
     {
         var event = AuditEvent(
@@ -60,20 +60,20 @@ import Testing
             region: "us-east-1",
             time: WallTime(seconds: 0)
         )
-        event.isOnData = true
-        event.needs = try Scene.hearing(request).asked
-        let json = event.record(id: "1", status: status, body: .init(answer.utf8), requestID: "2")
+        event.isDataEvent = true
+        event.requiredPermissions = try Scene.hearing(request).requestedPermissions
+        let json = event.record(id: "1", status: status, body: .init(response.utf8), requestID: "2")
         return try #require(TrailRecord(json.serialized()[...]))
     }
 
-    @Test("no answer brings an item into a record") func answers() throws {
-        let answers = [
+    @Test("no answer brings an item into a record") func responses() throws {
+        let responses = [
             (200, #"{"Item":{"x":{"S":"hidden"}}}"#),
             (400, #"{"__type":"a#ConditionalCheckFailedException","Item":{"x":{"S":"hidden"}}}"#),
             (400, #"{"__type":"a#ValidationException","message":"hidden is no number"}"#),
         ]
-        for (status, answer) in answers {
-            let record = try Self.record("Scan {$TABLE}", status: status, answer: answer)
+        for (status, response) in responses {
+            let record = try Self.record("Scan {$TABLE}", status: status, response: response)
             #expect(!Scene.text(record.json).contains("hidden"))
             #expect((record.error == nil) == (status == 200) && record.tables == ["Things"])
         }
@@ -87,21 +87,21 @@ import Testing
             #"Scan {$TABLE,"IndexName":"ByOwner"}"#, #"GetRecords {"ShardIterator":"$ITERATOR"}"#,
             #"DescribeStream {"StreamArn":"$ARN/stream/2020-01-01T00:00:00.000"}"#, bulk + "1\"}",
         ]
-        var least = LeastPolicy()
+        var least = LeastPrivilegePolicy()
         for request in called { least.add(try Self.record(request)) }
         #expect(least.calls == called.count)
         let statements = least.document["Statement"]?.array ?? []
         #expect(statements.count == 5)
         let user = try Scene.user(statements.map(Scene.text).joined(separator: ","))
         for request in called + [#"DescribeStream {"StreamArn":"$STREAM"}"#, bulk + "2\"}"] {
-            #expect(try Scene.hearing(request).refusal(of: user) == nil, "\(request)")
+            #expect(try Scene.hearing(request).rejection(of: user) == nil, "\(request)")
         }
         let others = [
             "Scan {$TABLE}", #"Scan {$TABLE,"IndexName":"ByBoth"}"#, "DeleteItem {$TABLE,$KEY}",
             #"GetItem {"TableName":"Third",$KEY}"#,
         ]
         for request in others {
-            #expect(try Scene.hearing(request).refusal(of: user) != nil, "\(request)")
+            #expect(try Scene.hearing(request).rejection(of: user) != nil, "\(request)")
         }
     }
 }

@@ -119,7 +119,7 @@ import Testing
                  "Condition":{"ForAnyValue:StringEquals":{"\(parts[0])":"\(value)"}}}
                 """
             )
-            let isAllowed = try Scene.hearing(row.testDescription).refusal(of: user) == nil
+            let isAllowed = try Scene.hearing(row.testDescription).rejection(of: user) == nil
             #expect(isAllowed == (value != "other"))
         }
     }

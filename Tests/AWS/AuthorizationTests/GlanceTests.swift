@@ -7,8 +7,8 @@ import Testing
 @Suite("What is allowed without being decoded") struct GlanceTests {
     /// A door's two ways, with one memory.
     private struct Door {
-        let table: TableFacts
-        var shortlists = Shortlists()
+        let table: TableAccessMetadata
+        var shortlists = PolicyMatchCache()
 
         init() throws {
             let json = try Scene.json(
@@ -17,34 +17,34 @@ import Testing
                  "indexes":{"K12":{"partition":[["owner",0]]}}}
                 """
             )
-            self.table = try #require(TableFacts(json, region: "us-east-1"))
+            self.table = try #require(TableAccessMetadata(json, region: "us-east-1"))
         }
 
         /// The body lies between other bytes, as in a connection's buffer.
         private func parts(_ request: String) throws -> (ServiceOperation, Range<Int>, [UInt8]) {
             let name = String(request.prefix { $0 != " " })
-            let operation = try #require(Registry.all.first { $0.name == name })
+            let operation = try #require(OperationRegistry.all.first { $0.name == name })
             let bytes = Array((Scene.expanded(request) + "POST").utf8)
             return (operation, name.utf8.count..<bytes.count - 4, bytes)
         }
 
         func glances(_ request: String, of user: Identity) throws -> Bool {
             let (operation, body, bytes) = try self.parts(request)
-            guard let glance = Glance(operation, body: body, in: bytes, region: "us-east-1"),
-                glance.place.mark == .name("Things")
+            guard let glance = FastPathAuthorizer(operation, body: body, in: bytes, region: "us-east-1"),
+                glance.locator.identifier == .name("Things")
             else { return false }
             return glance.allows(user, self.table, self.shortlists)
         }
 
         mutating func hears(_ request: String, of user: Identity) throws -> Bool {
             let (operation, body, bytes) = try self.parts(request)
-            let call = try Call(operation, body: body, in: bytes, region: "us-east-1")
-            let hearing = Hearing(
+            let call = try AuthorizationRequest(operation, body: body, in: bytes, region: "us-east-1")
+            let hearing = RequestAuthorizer(
                 call,
-                tables: call.places.map { $0?.mark == .name("Things") ? self.table : nil },
-                Circumstances(now: WallTime(seconds: 1), address: "10.0.0.1", userAgent: nil)
+                tables: call.tableLocators.map { $0?.identifier == .name("Things") ? self.table : nil },
+                RequestOrigin(now: WallTime(seconds: 1), address: "10.0.0.1", userAgent: nil)
             )
-            return hearing.refusal(of: user, &self.shortlists) == nil
+            return hearing.rejection(of: user, &self.shortlists) == nil
         }
     }
 

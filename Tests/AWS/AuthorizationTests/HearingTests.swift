@@ -26,14 +26,14 @@ import Testing
     func forgery(_ row: Row) throws {
         let deny = #"{"Effect":"Deny","Action":"*","Resource":["$ARN","$ARN/*"]}"#
         let user = try Scene.user(Scene.allowAll + "," + deny)
-        let hearing: Hearing
+        let hearing: RequestAuthorizer
         do {
             hearing = try Scene.hearing(row.testDescription)
         } catch is ServiceError {
             // A node would refuse it too.
             return
         }
-        #expect(hearing.refusal(of: user)?.message.hasSuffix("identity-based policy") == true)
+        #expect(hearing.rejection(of: user)?.message.hasSuffix("identity-based policy") == true)
     }
 
     @Test("one key of somebody else's refuses a whole transaction") func leadingKeys() throws {
@@ -43,36 +43,36 @@ import Testing
              {"ForAllValues:StringEquals":{"dynamodb:LeadingKeys":"${aws:username}"}}}
             """
         )
-        func refusal(_ keys: [String]) throws -> String? {
+        func rejection(_ keys: [String]) throws -> String? {
             let puts = keys.map { #"{"Put":{$TABLE,"Item":{"pk":{"S":"\#($0)"}}}}"# }
             let body = #"{"TransactItems":[\#(puts.joined(separator: ","))]}"#
-            return try Scene.hearing("TransactWriteItems " + body).refusal(of: user)?.message
+            return try Scene.hearing("TransactWriteItems " + body).rejection(of: user)?.message
         }
-        #expect(try refusal(["ann"]) == nil)
+        #expect(try rejection(["ann"]) == nil)
         let expected = """
             User: arn:aws:iam::000000000000:user/ann is not authorized to perform: \
             dynamodb:PutItem on resource: $ARN because no identity-based policy allows the \
             dynamodb:PutItem action
             """
-        #expect(try refusal(["ann", "bob"]) == Scene.expanded(expected))
+        #expect(try rejection(["ann", "bob"]) == Scene.expanded(expected))
     }
 
     @Test("a table's policy that cannot be read denies all, and the root can delete it")
     func unreadablePolicy() throws {
         let root = try #require(Keyring().identity(named: "root"))
         let scan = try Scene.hearing(#"Scan {$TABLE,"IndexName":"ByOwner"}"#, policy: "{}")
-        #expect(scan.refusal(of: root)?.message.hasSuffix("resource-based policy") == true)
+        #expect(scan.rejection(of: root)?.message.hasSuffix("resource-based policy") == true)
         let delete = try Scene.hearing(#"DeleteResourcePolicy {"ResourceArn":"$ARN"}"#, policy: "")
-        #expect(delete.refusal(of: root) == nil)
-        #expect(delete.refusal(of: try Scene.user(Scene.allowAll)) != nil)
+        #expect(delete.rejection(of: root) == nil)
+        #expect(delete.rejection(of: try Scene.user(Scene.allowAll)) != nil)
     }
 
     @Test("nobody locks themselves out without saying so") func lockingOut() throws {
         let user = try Scene.user(Scene.allowAll)
         let start = #"PutResourcePolicy {"ResourceArn":"$ARN","Policy":"# + NeedTests.policy
-        let refusal = try Scene.hearing(start + "}").refusal(of: user)
-        #expect(refusal?.message.hasPrefix("The new resource policy will not allow you") == true)
+        let rejection = try Scene.hearing(start + "}").rejection(of: user)
+        #expect(rejection?.message.hasPrefix("The new resource policy will not allow you") == true)
         let confirmed = try Scene.hearing(start + #","ConfirmRemoveSelfResourceAccess":true}"#)
-        #expect(confirmed.refusal(of: user) == nil)
+        #expect(confirmed.rejection(of: user) == nil)
     }
 }

@@ -34,7 +34,7 @@ import Testing
 
     @Test("a fault says whose it is", arguments: Self.faults) func fault(_ row: Row) throws {
         let json = try Scene.json(row.testDescription)
-        let fault = #expect(throws: KeyringFault.self) { try Keyring(json) }
+        let fault = #expect(throws: KeyringError.self) { try Keyring(json) }
         #expect(fault?.message.hasPrefix(row.expected) == true)
     }
 
@@ -54,7 +54,7 @@ import Testing
         for (name, expected) in [("K", [true, false, false]), ("r", [true, true, false])] {
             let identity = try #require(keyring.identity(named: name))
             let allowed = try ["Scan {$TABLE}", "ListTables {}", "DeleteTable {$TABLE}"].map {
-                try Scene.hearing($0).refusal(of: identity) == nil
+                try Scene.hearing($0).rejection(of: identity) == nil
             }
             #expect(allowed == expected)
         }

@@ -133,7 +133,7 @@ import Testing
         """.debugDescription
 
     @Test("every operation has a row") func complete() {
-        let missing = Set(Registry.all.map(\.name)).subtracting(Self.rows.map(\.operation))
+        let missing = Set(OperationRegistry.all.map(\.name)).subtracting(Self.rows.map(\.operation))
         #expect(missing.isEmpty)
     }
 
@@ -144,7 +144,7 @@ import Testing
               "FunctionName":"f","Tags":{"k":"v"}}
             """
         )
-        #expect(hearing.asked.contains { $0.action == "lambda:TagResource" })
+        #expect(hearing.requestedPermissions.contains { $0.action == "lambda:TagResource" })
     }
 
     @Test("a request needs its actions on its resources", arguments: Self.rows)
@@ -159,8 +159,8 @@ import Testing
             $0.contains(" ") ? "dynamodb:" + $0 : "\(service)\(row.operation) \($0)"
         }
         let hearing = try Scene.hearing(row.testDescription)
-        #expect(hearing.asked.map { "\($0.action) \($0.resource)" } == expected)
+        #expect(hearing.requestedPermissions.map { "\($0.action) \($0.resource)" } == expected)
         let stranger = try Scene.user(#"{"Effect":"Allow","Action":"s3:*","Resource":"*"}"#)
-        #expect(hearing.refusal(of: stranger)?.kind == .accessDenied)
+        #expect(hearing.rejection(of: stranger)?.kind == .accessDenied)
     }
 }

@@ -56,11 +56,11 @@ enum Scene {
     }
 
     /// Of `Operation {body}`; `policy` is the table's own.
-    static func hearing(_ request: String, policy: String? = nil) throws -> Hearing {
+    static func hearing(_ request: String, policy: String? = nil) throws -> RequestAuthorizer {
         let name = String(request.prefix { $0 != " " })
-        let operation = try #require(Registry.all.first { $0.name == name })
+        let operation = try #require(OperationRegistry.all.first { $0.name == name })
         let body = Array(self.expanded(String(request.dropFirst(name.count))).utf8)
-        let call = try Call(operation, body: 0..<body.count, in: body, region: "us-east-1")
+        let call = try AuthorizationRequest(operation, body: 0..<body.count, in: body, region: "us-east-1")
         var table = try self.json(
             """
             {"name":"Things","keys":{"partition":[["pk",0]],"sort":[["sk",1]]},"stream":"latest",
@@ -69,17 +69,17 @@ enum Scene {
             """
         )
         table["policy"] = policy.map { .string(self.expanded($0)) }
-        let tables = call.places.map { place -> TableFacts? in
-            guard let place, place.mark == .name("Things") || place.mark == .partition(7) else {
+        let tables = call.tableLocators.map { place -> TableAccessMetadata? in
+            guard let place, place.identifier == .name("Things") || place.identifier == .partition(7) else {
                 return nil
             }
-            return TableFacts(table, region: place.region)
+            return TableAccessMetadata(table, region: place.region)
         }
         let now = WallTime(seconds: 1_440_938_160)
-        return Hearing(
+        return RequestAuthorizer(
             call,
             tables: tables,
-            Circumstances(now: now, address: "127.0.0.1", userAgent: "test")
+            RequestOrigin(now: now, address: "127.0.0.1", userAgent: "test")
         )
     }
 

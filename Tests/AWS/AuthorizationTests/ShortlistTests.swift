@@ -5,7 +5,7 @@ import Primitives
 import Testing
 
 @Suite("What is kept from request to request") struct ShortlistTests {
-    private static func table(team: String, policy: String? = nil) throws -> TableFacts {
+    private static func table(team: String, policy: String? = nil) throws -> TableAccessMetadata {
         var json = try Scene.json(
             """
             {"name":"Things","keys":{"partition":[["pk",0]]},"tags":{"team":"\(team)"},
@@ -13,16 +13,16 @@ import Testing
             """
         )
         json["policy"] = policy.map { .string(Scene.expanded($0)) }
-        return try #require(TableFacts(json, region: "us-east-1"))
+        return try #require(TableAccessMetadata(json, region: "us-east-1"))
     }
 
-    private static func hearing(_ request: String, _ table: TableFacts) throws -> Hearing {
+    private static func hearing(_ request: String, _ table: TableAccessMetadata) throws -> RequestAuthorizer {
         let name = String(request.prefix { $0 != " " })
-        let operation = try #require(Registry.all.first { $0.name == name })
+        let operation = try #require(OperationRegistry.all.first { $0.name == name })
         let body = Array(Scene.expanded(String(request.dropFirst(name.count))).utf8)
-        let call = try Call(operation, body: body.indices, in: body, region: "us-east-1")
-        let circumstances = Circumstances(now: WallTime(seconds: 1), address: nil, userAgent: nil)
-        return Hearing(call, tables: try #require(call.tables { _ in table }), circumstances)
+        let call = try AuthorizationRequest(operation, body: body.indices, in: body, region: "us-east-1")
+        let circumstances = RequestOrigin(now: WallTime(seconds: 1), address: nil, userAgent: nil)
+        return RequestAuthorizer(call, tables: try #require(call.tables { _ in table }), circumstances)
     }
 
     @Test("no answer depends on what was asked before") func agreesWithFresh() throws {
@@ -50,19 +50,19 @@ import Testing
         let hearings = try requests.flatMap { request in
             try tables.map { try Self.hearing(request, $0) }
         }
-        var shortlists = Shortlists()
+        var shortlists = PolicyMatchCache()
         var allowed = 0
         for hearing in hearings + hearings.reversed() {
             for user in users {
-                let refusal = hearing.refusal(of: user, &shortlists)
-                #expect(refusal == hearing.refusal(of: user))
-                if refusal == nil { allowed += 1 }
+                let rejection = hearing.rejection(of: user, &shortlists)
+                #expect(rejection == hearing.rejection(of: user))
+                if rejection == nil { allowed += 1 }
             }
         }
         #expect(50..<150 ~= allowed)
     }
 
-    private static func transaction(of count: Int, key: String = "") throws -> Hearing {
+    private static func transaction(of count: Int, key: String = "") throws -> RequestAuthorizer {
         let puts = (0..<count).map { #"{"Put":{$TABLE,"Item":{"pk":{"S":"\#(key)\#($0)"}}}}"# }
         let body = #"{"TransactItems":[\#(puts.joined(separator: ","))]}"#
         return try self.hearing("TransactWriteItems " + body, try self.table(team: "red"))
@@ -77,9 +77,9 @@ import Testing
             """
         )
         let key = String(repeating: "a", count: 2_000)
-        #expect(try Self.transaction(of: 2, key: key).refusal(of: user) == nil)
-        let refusal = try Self.transaction(of: 100, key: key).refusal(of: user)
-        #expect(refusal?.message.contains("steps to evaluate") == true)
+        #expect(try Self.transaction(of: 2, key: key).rejection(of: user) == nil)
+        let rejection = try Self.transaction(of: 100, key: key).rejection(of: user)
+        #expect(rejection?.message.contains("steps to evaluate") == true)
     }
 
     @Test("a policy of a thousand tables allows a full transaction") func paysOnce() throws {
@@ -87,6 +87,6 @@ import Testing
         let user = try Scene.user(
             #"{"Effect":"Allow","Action":"*","Resource":[\#(others)"$ARN"]}"#
         )
-        #expect(try Self.transaction(of: 100).refusal(of: user) == nil)
+        #expect(try Self.transaction(of: 100).rejection(of: user) == nil)
     }
 }

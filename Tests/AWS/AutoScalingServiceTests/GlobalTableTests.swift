@@ -24,7 +24,7 @@ extension Rig {
             at: now
         )
         #expect(failures.isEmpty)
-        return self.scaling.notes(of: "orders").map { note in
+        return self.scaling.policySummaries(of: "orders").map { note in
             "\(note["IndexName"]?.string ?? "table") \(note.count("MinimumUnits"))-"
                 + "\(note.count("MaximumUnits")) at \(note.count("TargetHundredths") / 100)"
         }
@@ -96,7 +96,7 @@ extension Rig {
         try source.track(5, 50, at: 40)
         #expect(replica.setUp() == ["table 10-40000 at 70"])
         let now = replica.now
-        let failures = replica.scaling.adopt(
+        let failures = replica.scaling.copyTargets(
             "orders",
             from: source.scaling,
             &replica.watch,

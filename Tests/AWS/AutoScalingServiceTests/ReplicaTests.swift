@@ -55,7 +55,7 @@ import Testing
             let plan = try rig.scaling.plan(Self.writes(settings), of: "orders")
             try rig.scaling.apply(plan[1], &rig.watch, at: rig.now)
             rig.pass(minutes: 1)
-            return rig.scaling.notes(of: "orders").compactMap { $0["PolicyName"]?.string }
+            return rig.scaling.policySummaries(of: "orders").compactMap { $0["PolicyName"]?.string }
         }
         let first = try names(&rig, after: Self.settings())
         #expect(first == ["DynamoDBWriteCapacityUtilization:table/orders"] && rig.units == 20)
@@ -65,7 +65,7 @@ import Testing
         #expect(rig.watch.alarms.isEmpty && rig.scaling.tables.isEmpty)
     }
 
-    static let refusals: [(JSONValue, String)] = [
+    static let rejections: [(JSONValue, String)] = [
         ([:], "at least one update parameter must be specified."),
         (["ReplicaUpdates": [["RegionName": "us-east-1"]]], "specified for region: ‘us-east-1’."),
         (Self.writes([:]), "'MaximumUnits', 'ScalingPolicyUpdate', 'MinimumUnits' are required"),
@@ -84,7 +84,7 @@ import Testing
         ),
     ]
 
-    @Test("is refused", arguments: Self.refusals) func refused(input: JSONValue, part: String) {
+    @Test("is refused", arguments: Self.rejections) func refused(input: JSONValue, part: String) {
         let failure = #expect(throws: ServiceFailure.self) {
             try Self.rig().scaling.plan(input, of: "orders")
         }

@@ -8,19 +8,19 @@ import Primitives
 struct Rig {
     /// Monday, 2027-01-04, at midnight.
     static let start = 1_799_020_800
-    static let key = ScalingKey(table: "orders", isOfWrites: true)
+    static let key = ScalingKey(table: "orders", isWrite: true)
 
     var scaling = AutoScaling(region: "us-east-1", seed: 1)
     var watch = CloudWatch(region: "us-east-1")
     /// Seconds since the start.
     var second = 0
-    var table: TableSight?
+    var table: ObservedTableCapacity?
     /// What DynamoDB says to an update, if it does not take it.
-    var refusal: String?
-    var news: [Activity] = []
+    var rejection: String?
+    var news: [ScalingActivity] = []
 
     init(units: Int = 10) {
-        self.table = TableSight([.init(reads: 5, writes: units)], isActive: true)
+        self.table = ObservedTableCapacity([.init(reads: 5, writes: units)], isActive: true)
         self.look()
     }
 
@@ -36,7 +36,7 @@ struct Rig {
     mutating func ask(_ operation: String, _ input: JSONValue = [:]) throws(ServiceFailure)
         -> JSONValue
     {
-        try self.scaling.answer(operation, input.adding(Self.key.json), &self.watch, at: self.now) {
+        try self.scaling.handleRequest(operation, input.adding(Self.key.json), &self.watch, at: self.now) {
             name in
             let rules = [
                 "Europe/London": "GMT0BST,M3.5.0/1,M10.5.0", "Asia/Kolkata": "IST-5:30",
@@ -76,16 +76,16 @@ struct Rig {
 
     /// What the host does; an update is through by the next look.
     mutating func look() {
-        self.scaling.see("orders", as: self.table, &self.watch, at: self.now)
-        if let update = self.scaling.update(of: "orders") {
-            if let refusal {
-                self.scaling.refused(update, refusal, at: self.now)
+        self.scaling.observeTable("orders", as: self.table, &self.watch, at: self.now)
+        if let update = self.scaling.nextUpdate(of: "orders") {
+            if let rejection {
+                self.scaling.handleRejected(update, rejection, at: self.now)
             } else {
                 self.table?.throughputs[0] = update.throughput
-                self.scaling.accepted(update)
+                self.scaling.handleAccepted(update)
             }
         }
-        self.news += self.scaling.takeNews()
+        self.news += self.scaling.drainEndedActivities()
     }
 
     /// Lets minutes pass in which so many units a second are consumed.
@@ -99,7 +99,7 @@ struct Rig {
                     name + "WriteCapacityUnits",
                     ["TableName": "orders"]
                 )
-                self.watch.record(Tally(value), of: metric, at: self.now)
+                self.watch.record(StatisticSet(value), of: metric, at: self.now)
             }
             self.second += 60
             _ = self.watch.advance(to: self.now)

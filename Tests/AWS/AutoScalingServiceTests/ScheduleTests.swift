@@ -61,8 +61,8 @@ import Testing
         var found: [Substring] = []
         for _ in 0..<288 {
             rig.scaling.advance(to: rig.now, &rig.watch)
-            found += rig.scaling.takeNews().map {
-                Timestamp.label($0.startedAt).dropFirst(11).prefix(5)
+            found += rig.scaling.drainEndedActivities().map {
+                TimestampFormat.label($0.startedAt).dropFirst(11).prefix(5)
             }
             rig.second += 300
         }
@@ -105,7 +105,7 @@ import Testing
         }
         let due = rig.news.filter { $0.description == "Setting min capacity to 20" }
         #expect(
-            due.map { Timestamp.label($0.startedAt).dropFirst(11).prefix(5) } == [
+            due.map { TimestampFormat.label($0.startedAt).dropFirst(11).prefix(5) } == [
                 "00:03", "00:07", "00:09",
             ]
         )
@@ -120,7 +120,7 @@ import Testing
         #expect(rig.news.map(\.status) == [.failed] && rig.units == 10)
     }
 
-    static let refusals: [(JSONValue, String)] = [
+    static let rejections: [(JSONValue, String)] = [
         (Self.action("rate(5 fortnights)"), "must have the following syntax"),
         (Self.action("rate(0 minutes)"), "must have the following syntax"),
         (Self.action("at(2027-02-30T00:00:00)"), "must have the following syntax"),
@@ -146,7 +146,7 @@ import Testing
         (["ScheduledActionName": "action"], "Schedule must be set"),
     ]
 
-    @Test("are refused", arguments: Self.refusals) func refused(input: JSONValue, part: String)
+    @Test("are refused", arguments: Self.rejections) func refused(input: JSONValue, part: String)
         throws
     {
         var rig = Rig()

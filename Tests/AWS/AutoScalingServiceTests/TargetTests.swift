@@ -66,8 +66,8 @@ import Testing
         let since = rig.now
         for (second, count) in [(299, 0), (300, 1)] {
             rig.second = second
-            rig.scaling.miss("orders", since: since, at: rig.now)
-            #expect(rig.scaling.takeNews().count == count)
+            rig.scaling.handleUnreachable("orders", since: since, at: rig.now)
+            #expect(rig.scaling.drainEndedActivities().count == count)
         }
         try rig.register(21, 30)
         rig.table = nil
@@ -81,7 +81,7 @@ import Testing
         #expect(rig.scaling.tables == ["orders"] && rig.scaling.busyTables == [])
     }
 
-    static let refusals: [(String, JSONValue, String)] = [
+    static let rejections: [(String, JSONValue, String)] = [
         ("RegisterScalableTarget", ["MinCapacity": 0], "Minimum capacity cannot be less than 1"),
         (
             "RegisterScalableTarget", ["MinCapacity": 31],
@@ -133,7 +133,7 @@ import Testing
         ("GetPredictiveScalingForecast", [:], "Atoll's Application Auto Scaling has no operation"),
     ]
 
-    @Test("what is refused changes nothing", arguments: Self.refusals)
+    @Test("what is refused changes nothing", arguments: Self.rejections)
     func refused(operation: String, input: JSONValue, start: String) throws {
         var rig = Rig()
         try rig.register(5, 30)
@@ -168,12 +168,12 @@ import Testing
         rig.table?.replicas = ["eu-west-1"]
         rig.table?.throughputs.append(.init(index: "by-day", reads: 1, writes: 2))
         rig.look()
-        let key = ScalingKey(table: "orders", index: "by-day", isOfWrites: isOfWrites)
+        let key = ScalingKey(table: "orders", index: "by-day", isWrite: isOfWrites)
         try rig.ask(
             "RegisterScalableTarget",
             key.json.adding(["MinCapacity": 7, "MaxCapacity": 9])
         )
-        let request = try #require(rig.scaling.update(of: "orders")).request
+        let request = try #require(rig.scaling.nextUpdate(of: "orders")).request
         let expected =
             isOfWrites
             ? #""GlobalSecondaryIndexUpdates":[{"Update":{"IndexName":"by-day","#

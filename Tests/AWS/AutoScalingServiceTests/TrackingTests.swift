@@ -141,13 +141,13 @@ import Testing
         throws
     {
         var rig = try self.rig()
-        rig.refusal = "Too many decreases."
+        rig.rejection = "Too many decreases."
         rig.pass(minutes: 30, load: 0)
         let message =
             "Failed to set write capacity units to 2. "
             + "Reason: Failed updating table: Too many decreases."
         #expect(rig.news.map(\.message) == [message] && rig.units == 10)
-        rig.refusal = nil
+        rig.rejection = nil
         rig.pass(minutes: 1, load: 0)
         #expect(rig.changes == ["31: 10 → 2"])
     }

@@ -9,7 +9,7 @@ import Testing
         let world = World(days: 7)
         let backup = world.backUp()
         let (folders, earliest) = (Set(world.folders.keys), world.reported("windows", "earliestNs"))
-        world.shelf = index
+        world.store = index
         world.crash()
         world.pass(.seconds(100))
         #expect(Set(world.folders.keys) == folders && folders.count == 2)
@@ -23,7 +23,7 @@ import Testing
         let world = World(days: 7)
         world.backUp()
         let folders = Set(world.folders.keys)
-        (world.shelf, world.records) = ([:], [:])
+        (world.store, world.records) = ([:], [:])
         world.crash()
         world.pass(.seconds(100))
         #expect(Set(world.folders.keys) == folders && folders.count == 2)
@@ -41,7 +41,7 @@ import Testing
         world.tables["us-east-1/orders"] = nil
         world.pass(.seconds(5))
         #expect(world.reported("backups", "status") == ["CREATING"])
-        world.shelf = nil
+        world.store = nil
         world.crash()
         world.pass(.seconds(100))
         #expect(world.reported("backups", "status") == ["AVAILABLE"])
@@ -51,7 +51,7 @@ import Testing
         let world = World(days: 7)
         world.keep(days: nil)
         #expect(world.folders.count == 1)
-        world.shelf = nil
+        world.store = nil
         world.crash()
         world.pass(.seconds(5))
         #expect(world.folders.isEmpty && world.reported("windows", "days") == [])

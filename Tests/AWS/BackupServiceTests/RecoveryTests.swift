@@ -8,8 +8,8 @@ import Testing
 
     /// Whole seconds since the world's start.
     private func window(_ world: World) -> [UInt64] {
-        let answer = world.call("DescribeContinuousBackups", ["TableName": "orders"])
-        let recovery = answer["ContinuousBackupsDescription"]?["PointInTimeRecoveryDescription"]
+        let response = world.call("DescribeContinuousBackups", ["TableName": "orders"])
+        let recovery = response["ContinuousBackupsDescription"]?["PointInTimeRecoveryDescription"]
         return ["EarliestRestorableDateTime", "LatestRestorableDateTime"].compactMap {
             recovery?[$0]?.numberText.flatMap(Double.init).map { UInt64($0) - World.start }
         }
@@ -44,7 +44,7 @@ import Testing
         world.pass(.seconds(100))
         world.keep(days: nil)
         #expect(self.window(world) == [])
-        #expect(self.restore(world, to: 50).isRefusal("PointInTimeRecoveryUnavailable"))
+        #expect(self.restore(world, to: 50).isRejection("PointInTimeRecoveryUnavailable"))
         world.keep(days: 35)
         world.pass(.seconds(3))
         #expect(self.window(world) == [100, 103])
@@ -61,13 +61,13 @@ import Testing
     func times(seconds: Double, moment: UInt64?) {
         let world = World(days: 35)
         world.pass(.seconds(10))
-        let answer = self.restore(world, to: seconds)
+        let response = self.restore(world, to: seconds)
         guard let moment else {
-            #expect(answer.isRefusal("InvalidRestoreTimeException: RestoreDateTime '"))
+            #expect(response.isRejection("InvalidRestoreTimeException: RestoreDateTime '"))
             let bounds =
                 "'2027-01-15T08:00:00.100Z' and LatestRestorableDateTime "
                 + "'2027-01-15T08:00:10.100Z' for table 'orders'"
-            #expect(answer.string?.hasSuffix(bounds) == true)
+            #expect(response.string?.hasSuffix(bounds) == true)
             #expect(world.status("again") == nil)
             return
         }
@@ -83,8 +83,8 @@ import Testing
         world.durations = [:]
         world.silent = [World.us]
         world.pass(.seconds(3))
-        #expect(self.restore(world, to: 30, in: World.eu).isRefusal("InvalidRestoreTime"))
-        #expect(self.restore(world, to: nil).isRefusal("InternalServerError"))
+        #expect(self.restore(world, to: 30, in: World.eu).isRejection("InvalidRestoreTime"))
+        #expect(self.restore(world, to: nil).isRejection("InternalServerError"))
         self.restore(world, to: nil, in: World.eu)
         world.pass(.seconds(1))
         #expect(world.status("again", in: World.eu) == "ACTIVE")
@@ -117,8 +117,8 @@ import Testing
         let list = world.call("ListBackups", ["BackupType": "SYSTEM"])
         #expect(list.each("BackupSummaries", "BackupName") == ["orders$DeletedTableBackup"])
         let arn = list.each("BackupSummaries", "BackupArn").first ?? .null
-        let refusal = world.call("DeleteBackup", ["BackupArn": arn])
-        #expect(refusal.isRefusal("ValidationException: Invalid Request: User is not allowed"))
+        let rejection = world.call("DeleteBackup", ["BackupArn": arn])
+        #expect(rejection.isRejection("ValidationException: Invalid Request: User is not allowed"))
         world.pass(34 * Self.day, step: Self.day)
         #expect(world.folders.count == 1)
         world.pass(Self.day, step: Self.day)
@@ -146,13 +146,13 @@ import Testing
 
     @Test("more archives than can be pruned in a minute all have their turn") func turns() {
         let world = World()
-        let wish: JSONValue = ["PointInTimeRecoveryEnabled": true]
+        let desired: JSONValue = ["PointInTimeRecoveryEnabled": true]
         for number in 0..<12 {
             let name = "table\(number)"
             world.create(name)
             world.call(
                 "UpdateContinuousBackups",
-                ["TableName": .string(name), "PointInTimeRecoverySpecification": wish]
+                ["TableName": .string(name), "PointInTimeRecoverySpecification": desired]
             )
         }
         world.durations["tend"] = .seconds(100)

@@ -6,8 +6,8 @@ import Testing
 @Suite("Exports, imports and bulk puts") struct TransferTests {
     private func export(_ world: World, _ members: JSONValue = [:]) -> JSONValue {
         let input = members.adding(["TableArn": World.arn("orders"), "S3Bucket": "bucket"])
-        let answer = world.call("ExportTableToPointInTime", input)
-        return answer["ExportDescription"] ?? answer
+        let response = world.call("ExportTableToPointInTime", input)
+        return response["ExportDescription"] ?? response
     }
 
     @Test("a client token stands for its request for eight hours") func tokens() {
@@ -17,7 +17,7 @@ import Testing
         world.crash()
         let again = self.export(world, ["ExportFormat": "DYNAMODB_JSON", "ClientToken": "t"])
         #expect(again["ExportArn"] == arn && again["ExportStatus"] == "COMPLETED")
-        #expect(self.export(world, ["ClientToken": "t", "S3Prefix": "p"]).isRefusal("ExportConf"))
+        #expect(self.export(world, ["ClientToken": "t", "S3Prefix": "p"]).isRejection("ExportConf"))
         #expect(self.export(world)["ExportArn"] != self.export(world)["ExportArn"])
         world.pass(.seconds(3_600), step: .seconds(3_600))
         #expect(![nil, arn].contains(self.export(world, ["ClientToken": "t"])["ExportArn"]))
@@ -40,13 +40,13 @@ import Testing
         world.pass(.seconds(100_000), step: .seconds(100_000))
         let (from, to) = (Int(World.start) + from, Int(World.start) + to)
         let period: JSONValue = ["ExportFromTime": .integer(from), "ExportToTime": .integer(to)]
-        let answer = self.export(world, ["IncrementalExportSpecification": period])
+        let response = self.export(world, ["IncrementalExportSpecification": period])
         world.pass(.seconds(1))
         guard ending.isEmpty else {
-            #expect(answer.isRefusal("InvalidExportTime") && answer.string!.hasSuffix(ending))
+            #expect(response.isRejection("InvalidExportTime") && response.string!.hasSuffix(ending))
             return
         }
-        #expect(answer["ExportTime"] == nil)
+        #expect(response["ExportTime"] == nil)
         #expect(world.orders.last?["since"]?.int == from * 1_000_000_000)
         #expect(world.orders.last?["source"]?["moment"]?.int == to * 1_000_000_000)
     }
@@ -62,7 +62,7 @@ import Testing
             input["NextToken"] = page["NextToken"]
         } while input != [:]
         #expect(listed == made.suffix(200).reversed())
-        #expect(world.call("ListExports", ["NextToken": "ab"]).isRefusal("ValidationException"))
+        #expect(world.call("ListExports", ["NextToken": "ab"]).isRejection("ValidationException"))
         world.pass(.seconds(90 * 86_400), step: .seconds(90 * 86_400))
         #expect(world.call("ListExports")["ExportSummaries"] == [])
     }
@@ -77,7 +77,7 @@ import Testing
             ]
             return world.call("ImportTable", input)
         }
-        #expect(start("orders").isRefusal("ResourceInUseException"))
+        #expect(start("orders").isRejection("ResourceInUseException"))
         world.failures["import"] = [["code": "S3NoSuchBucket", "message": "none"]]
         #expect(start("fresh")["ImportTableDescription"]?["ImportStatus"] == "IN_PROGRESS")
         world.pass(.seconds(1))
@@ -94,7 +94,7 @@ import Testing
         let named: JSONValue = [
             "BulkOperationArn": started["BulkOperationDescription"]?["BulkOperationArn"] ?? .null
         ]
-        #expect(world.call("StartBulkPutItems", ["TableName": "orders"]).isRefusal("ResourceInUse"))
+        #expect(world.call("StartBulkPutItems", ["TableName": "orders"]).isRejection("ResourceInUse"))
         #expect(world.call("CancelBulkOperation", named)["BulkOperationStatus"] == "CANCELLING")
         world.pass(.seconds(1))
         let told = world.call("DescribeBulkOperation", named)["BulkOperationDescription"]

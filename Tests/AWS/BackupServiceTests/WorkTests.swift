@@ -9,14 +9,14 @@ import Testing
         world.backups.settings.delay = .seconds(5)
         let arn = world.backUp()
         #expect(world.reported("backups", "items") == [3])
-        #expect(world.restore(arn).isRefusal("BackupInUseException: Backup is being created"))
+        #expect(world.restore(arn).isRejection("BackupInUseException: Backup is being created"))
         world.pass(.seconds(5))
         #expect(world.folders.count == 1 && world.tables["us-east-1/orders"]?.archive == nil)
         world.restore(arn)
         world.pass(.seconds(4))
-        #expect(world.restore(arn).isRefusal("TableInUseException: Table: again is already being"))
-        #expect(world.restore(arn, ["TargetTableName": "third"]).isRefusal("BackupInUse"))
-        #expect(world.call("DeleteBackup", ["BackupArn": arn]).isRefusal("BackupInUse"))
+        #expect(world.restore(arn).isRejection("TableInUseException: Table: again is already being"))
+        #expect(world.restore(arn, ["TargetTableName": "third"]).isRejection("BackupInUse"))
+        #expect(world.call("DeleteBackup", ["BackupArn": arn]).isRejection("BackupInUse"))
         world.pass(.seconds(2))
         #expect(world.restore(arn) == "TableAlreadyExistsException: Table already exists: again")
         world.call("DeleteBackup", ["BackupArn": arn])
@@ -66,40 +66,40 @@ import Testing
 
     @Test("wherever the host dies, no table stays CREATING and nothing is left over")
     func crashes() {
-        for deeds in 1... {
+        for actions in 1... {
             let world = World(days: nil)
-            world.deedsUntilCrash = deeds
+            world.actionsUntilCrash = actions
             world.restore(world.backUp())
             world.pass(.seconds(4))
             let isLeft = world.tables["us-east-1/orders"]?.archive != nil
-            #expect(!isLeft, "after \(deeds)")
+            #expect(!isLeft, "after \(actions)")
             world.keep(days: 3)
             world.pass(.seconds(2))
             world.tables["us-east-1/orders"] = nil
             world.pass(.seconds(5))
             guard world.crashes > 0 else {
-                #expect(deeds > 15)
+                #expect(actions > 15)
                 return
             }
             world.pass(.seconds(5))
-            #expect(world.status("again") != "CREATING", "after \(deeds)")
+            #expect(world.status("again") != "CREATING", "after \(actions)")
             let kept = world.reported("backups", "folder").compactMap(\.string)
-            #expect(kept.sorted() == world.folders.keys.sorted(), "after \(deeds)")
+            #expect(kept.sorted() == world.folders.keys.sorted(), "after \(actions)")
             #expect(world.reported("backups", "status").allSatisfy { $0 == "AVAILABLE" })
-            #expect(world.reported("jobs", "status").allSatisfy { $0 == "done" }, "after \(deeds)")
+            #expect(world.reported("jobs", "status").allSatisfy { $0 == "done" }, "after \(actions)")
         }
     }
 
     @Test("fifty restores are taken, and four run at a time") func quota() {
         let world = World(days: 1)
         world.durations["restore"] = .seconds(1)
-        let answers = (0...50).map { number in
+        let responses = (0...50).map { number in
             let input: JSONValue = [
                 "SourceTableName": "orders", "TargetTableName": .string("again-\(number)"),
             ]
             return world.call("RestoreTableToPointInTime", input)
         }
-        #expect(answers.map { $0.isRefusal("LimitExceeded") } == (0...50).map { $0 == 50 })
+        #expect(responses.map { $0.isRejection("LimitExceeded") } == (0...50).map { $0 == 50 })
         #expect(world.jobs.count == 4)
         world.pass(.seconds(13))
         #expect(world.reported("jobs", "status") == Array(repeating: "done", count: 50))
@@ -154,9 +154,9 @@ import Testing
                 "AttributeDefinitions": [["AttributeName": "pk"], ["AttributeName": "a"]],
             ]
         )
-        let answer = world.restore(world.backUp(), members)
-        guard let table = answer["TableDescription"] else {
-            #expect(answer.isRefusal("ValidationException: Invalid Request: " + expected))
+        let response = world.restore(world.backUp(), members)
+        guard let table = response["TableDescription"] else {
+            #expect(response.isRejection("ValidationException: Invalid Request: " + expected))
             return
         }
         let names = table.each("AttributeDefinitions", "AttributeName").compactMap(\.string)

@@ -12,7 +12,7 @@ final class World {
     }
 
     struct Job {
-        let ticket: Ticket
+        let ticket: BackupEffectOwner
         let order: JSONValue
         var endsAt: UInt64
         var isStopped = false
@@ -21,7 +21,7 @@ final class World {
     static let start: UInt64 = 1_800_000_000
     static let (us, eu) = ("us-east-1", "eu-west-1")
 
-    var backups = Backups(BackupSettings(vault: "vault", regions: [World.us, World.eu]))
+    var backups = Backups(BackupSettings(backupStore: "vault", regions: [World.us, World.eu]))
     private(set) var now = WallTime(seconds: World.start)
     /// By region and name, with a slash between.
     var tables: [String: Table] = [:]
@@ -36,10 +36,10 @@ final class World {
     private(set) var orders: [JSONValue] = []
     private(set) var notes: [String] = []
     /// The host dies when nodes or jobs have done so many more things, before it hears of the last.
-    var deedsUntilCrash: Int?
+    var actionsUntilCrash: Int?
     private(set) var crashes = 0
     /// The saved index, and the record in each folder.
-    var shelf: JSONValue?
+    var store: JSONValue?
     var records: [String: JSONValue] = [:]
     private var count = 0
 
@@ -81,8 +81,8 @@ final class World {
                 guard let type = body["__type"]?.string else { return body }
                 let name = type.split(separator: "#").last ?? ""
                 return .string("\(name): \(body["message"]?.string ?? "")")
-            case .ask(let question):
-                call.hear(self.answer(question), to: question)
+            case .sendRequest(let query):
+                call.recordResponse(self.respond(query), to: query)
                 _ = self.dies()
             case .wait: self.pass(.milliseconds(100))
             }
@@ -97,7 +97,7 @@ final class World {
             self.now.nanoseconds = min(end, self.now.nanoseconds + step)
             while let place = self.jobs.firstIndex(where: { $0.endsAt <= self.now.nanoseconds }) {
                 let job = self.jobs.remove(at: place)
-                let line = self.carryOut(job)
+                let line = self.execute(job)
                 if !self.dies() { self.backups.finish(job.ticket, with: line, at: self.now) }
             }
             self.settle()
@@ -109,11 +109,11 @@ final class World {
     func crash() {
         self.crashes += 1
         self.jobs = []
-        self.backups = Backups(self.backups.settings, saved: self.shelf)
+        self.backups = Backups(self.backups.settings, saved: self.store)
         let entries = self.folders.keys.sorted().map { folder in
             let parts = folder.split(separator: "/").map(String.init)
-            return VaultEntry(
-                VaultEntry.Kind(rawValue: parts[2])!,
+            return BackupStoreEntry(
+                BackupStoreEntry.Kind(rawValue: parts[2])!,
                 id: UInt64(parts[3])!,
                 region: parts[1],
                 record: self.records[folder]
@@ -123,26 +123,26 @@ final class World {
     }
 
     private func dies() -> Bool {
-        self.deedsUntilCrash = self.deedsUntilCrash.map { $0 - 1 }
-        guard self.deedsUntilCrash == 0 else { return false }
+        self.actionsUntilCrash = self.actionsUntilCrash.map { $0 - 1 }
+        guard self.actionsUntilCrash == 0 else { return false }
         self.crash()
         return true
     }
 
     private func settle() {
-        var questions: [(Ticket, NodeQuestion)] = []
+        var queries: [(BackupEffectOwner, BackupNodeRequest)] = []
         for chore in self.backups.advance(to: self.now) {
             switch chore {
-            case .remove(let folder): (self.folders[folder], self.records[folder]) = (nil, nil)
-            case .record(let record, let folder):
+            case .removeFolder(let folder): (self.folders[folder], self.records[folder]) = (nil, nil)
+            case .writeRecord(let record, let folder):
                 if self.folders[folder] != nil { self.records[folder] = record }
-            case .note(let text): self.notes.append(text)
-            case .ask(let ticket, let question): questions.append((ticket, question))
-            case .stop(let ticket):
+            case .logEvent(let text): self.notes.append(text)
+            case .sendRequest(let ticket, let query): queries.append((ticket, query))
+            case .stopJob(let ticket):
                 for place in self.jobs.indices where self.jobs[place].ticket == ticket {
                     (self.jobs[place].isStopped, self.jobs[place].endsAt) = (true, 0)
                 }
-            case .run(let ticket, let order):
+            case .runJob(let ticket, let order):
                 let span = self.durations[order["kind"]?.string ?? ""] ?? 1
                 self.orders.append(order)
                 self.jobs.append(
@@ -150,28 +150,28 @@ final class World {
                 )
             }
         }
-        self.shelf = self.backups.takeUnsaved() ?? self.shelf
-        for (ticket, question) in questions {
-            let answer = self.answer(question)
+        self.store = self.backups.snapshotIfChanged() ?? self.store
+        for (ticket, query) in queries {
+            let response = self.respond(query)
             if self.dies() { return }
-            self.backups.finish(ticket, with: answer, at: self.now)
+            self.backups.finish(ticket, with: response, at: self.now)
         }
-        if !questions.isEmpty { self.settle() }
+        if !queries.isEmpty { self.settle() }
     }
 
     // MARK: Nodes
 
-    private func answer(_ question: NodeQuestion) -> JSONValue? {
-        guard !self.silent.contains(question.region) else { return nil }
-        let body = question.body
+    private func respond(_ query: BackupNodeRequest) -> JSONValue? {
+        guard !self.silent.contains(query.region) else { return nil }
+        let body = query.body
         let name = body["TableName"]?.string ?? ""
-        let key = question.region + "/" + name
+        let key = query.region + "/" + name
         let absent: JSONValue = ["__type": "a#ResourceNotFoundException"]
         let isMeant = self.tables[key]?.description["TableId"] == body["TableId"]
-        switch question.operation {
+        switch query.operation {
         case "DescribeTable": return self.tables[key].map { ["Table": $0.description] } ?? absent
         case "ListArchives":
-            let entries = self.tables.filter { $0.key.hasPrefix(question.region) }.values
+            let entries = self.tables.filter { $0.key.hasPrefix(query.region) }.values
                 .compactMap { table in
                     table.archive.map {
                         table.description.adding([
@@ -188,7 +188,7 @@ final class World {
             self.tables[key]?.isContinuous = body["IsContinuous"] == true
         case "BeginLoad":
             if self.tables[key] == nil {
-                self.create(name, in: question.region, body.adding(["TableStatus": "CREATING"]))
+                self.create(name, in: query.region, body.adding(["TableStatus": "CREATING"]))
                 self.tables[key]?.load = body["Load"]?.string
             }
             guard let table = self.tables[key], table.load == body["Load"]?.string else {
@@ -203,7 +203,7 @@ final class World {
 
     // MARK: Jobs
 
-    private func carryOut(_ job: Job) -> JSONValue {
+    private func execute(_ job: Job) -> JSONValue {
         let (order, now) = (job.order, self.now.nanoseconds)
         let kind = order["kind"]?.string ?? ""
         if let failure = self.failures[kind]?.popLast() { return ["failure": failure] }
@@ -244,16 +244,16 @@ extension World {
     }
 
     @discardableResult func keep(days: Int?) -> JSONValue {
-        var wish: JSONValue = ["PointInTimeRecoveryEnabled": .bool(days != nil)]
-        wish["RecoveryPeriodInDays"] = days.map { .integer($0) }
-        let input: JSONValue = ["TableName": "orders", "PointInTimeRecoverySpecification": wish]
+        var desired: JSONValue = ["PointInTimeRecoveryEnabled": .bool(days != nil)]
+        desired["RecoveryPeriodInDays"] = days.map { .integer($0) }
+        let input: JSONValue = ["TableName": "orders", "PointInTimeRecoverySpecification": desired]
         return self.call("UpdateContinuousBackups", input)
     }
 
     /// The ARN of a new backup.
     @discardableResult func backUp() -> JSONValue {
-        let answer = self.call("CreateBackup", ["TableName": "orders", "BackupName": "evening"])
-        return answer["BackupDetails"]?["BackupArn"] ?? answer
+        let response = self.call("CreateBackup", ["TableName": "orders", "BackupName": "evening"])
+        return response["BackupDetails"]?["BackupArn"] ?? response
     }
 
     @discardableResult
@@ -274,7 +274,7 @@ extension World {
 
 extension JSONValue {
     /// Whether this is an error whose name and message begin so.
-    func isRefusal(_ beginning: String) -> Bool { self.string?.hasPrefix(beginning) == true }
+    func isRejection(_ beginning: String) -> Bool { self.string?.hasPrefix(beginning) == true }
 
     func each(_ list: String, _ member: String) -> [JSONValue] {
         (self[list]?.array ?? []).map { $0[member] ?? .null }

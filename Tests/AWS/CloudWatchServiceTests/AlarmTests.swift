@@ -79,13 +79,13 @@ import Testing
         #expect(bench.advance(to: 120).map(\.to) == [.ok])
         try bench.call("DisableAlarmActions", ["AlarmNames": ["a"]])
         try bench.force("a", .alarm)
-        #expect(bench.watch.takeChanges().map(\.actions) == [[]])
+        #expect(bench.watch.drainChanges().map(\.actions) == [[]])
     }
 
     @Test func unitsDimensionsAndFewSamplesWithholdData() throws {
         var bench = Bench()
         let metric = Metric("Shop", "m")
-        bench.watch.record(Tally(50, count: 100), of: metric, unit: "Count", at: Bench.time(0))
+        bench.watch.record(StatisticSet(50, count: 100), of: metric, unit: "Count", at: Bench.time(0))
         let few = "EvaluateLowSampleCountPercentile"
         let cases: [(JSONValue, AlarmState)] = [
             ([:], .alarm), (["Unit": "Count"], .alarm), (["Unit": "None"], .insufficientData),
@@ -131,7 +131,7 @@ import Testing
         try bench.call("PutMetricAlarm", input)
         try bench.call("PutMetricAlarm", Bench.alarm(["AlarmName": "b"]))
         try bench.force("a", .ok)
-        _ = bench.watch.takeChanges()
+        _ = bench.watch.drainChanges()
         let changes = bench.advance(to: 60)
         #expect(changes.map(\.to) == [.insufficientData])
         #expect(changes.first?.reason.contains("more than 1000000 datapoints") == true)
@@ -151,14 +151,14 @@ import Testing
         try bench.force("b c", .alarm)
         #expect(bench.state("page") == .ok)
         #expect(
-            bench.refusal("DeleteAlarms", ["AlarmNames": ["a"]])
+            bench.rejection("DeleteAlarms", ["AlarmNames": ["a"]])
                 == "ValidationError: Cannot delete a as there are composite alarm(s) depending "
                 + "on it."
         )
         // A rule that contradicts itself comes to rest.
         try bench.call("PutCompositeAlarm", ["AlarmName": "page", "AlarmRule": "OK(page)"])
-        #expect(bench.watch.takeChanges().count < 10)
-        #expect(bench.refusal("DeleteAlarms", ["AlarmNames": ["a"]]) == "accepted")
+        #expect(bench.watch.drainChanges().count < 10)
+        #expect(bench.rejection("DeleteAlarms", ["AlarmNames": ["a"]]) == "accepted")
     }
 
     static let refused: [(JSONValue, String)] = [
@@ -185,8 +185,8 @@ import Testing
 
     @Test(arguments: refused) func isRefused(input: JSONValue, message: String) {
         var bench = Bench()
-        let refusal = bench.refusal("PutMetricAlarm", input)
-        #expect(refusal.hasPrefix("ValidationError: " + message), "\(refusal)")
+        let rejection = bench.rejection("PutMetricAlarm", input)
+        #expect(rejection.hasPrefix("ValidationError: " + message), "\(rejection)")
         #expect(bench.watch.alarms.isEmpty)
     }
 
@@ -253,6 +253,6 @@ import Testing
             input["NextToken"] = output["NextToken"]
         } while input["NextToken"] != nil
         #expect(pages.joined(separator: " ") == names)
-        #expect(bench.refusal(operation, ["NextToken": "x"]).hasPrefix("InvalidNextToken"))
+        #expect(bench.rejection(operation, ["NextToken": "x"]).hasPrefix("InvalidNextToken"))
     }
 }

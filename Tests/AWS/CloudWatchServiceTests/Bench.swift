@@ -22,13 +22,13 @@ struct Bench {
     mutating func feed(_ name: String, _ values: [Double?], in namespace: String = "Shop") {
         for (minute, value) in values.enumerated() {
             guard let value else { continue }
-            self.watch.record(Tally(value), of: Metric(namespace, name), at: Self.time(minute * 60))
+            self.watch.record(StatisticSet(value), of: Metric(namespace, name), at: Self.time(minute * 60))
         }
     }
 
     /// As many different values in each minute as a tally keeps.
     mutating func feedSpread(_ name: String, minutes: Int) {
-        var tally = Tally()
+        var tally = StatisticSet()
         for value in 1...256 { tally.add(Double(value)) }
         for minute in 0..<minutes {
             self.watch.record(tally, of: Metric("Shop", name), at: Self.time(minute * 60))
@@ -42,7 +42,7 @@ struct Bench {
     }
 
     /// Code and message.
-    mutating func refusal(_ operation: String, _ input: JSONValue) -> String {
+    mutating func rejection(_ operation: String, _ input: JSONValue) -> String {
         do throws(ServiceFailure) {
             try self.call(operation, input)
             return "accepted"

@@ -71,13 +71,13 @@ import Testing
     ]
 
     @Test(arguments: refused) mutating func isRefused(expression: String, message: String) {
-        let refusal = self.bench.refusal(
+        let rejection = self.bench.rejection(
             "GetMetricData",
             self.input(expression, minutes: 9_000_000)
         )
         #expect(
-            refusal.hasPrefix("ValidationError: Error in expression 'e': " + message),
-            "\(refusal)"
+            rejection.hasPrefix("ValidationError: Error in expression 'e': " + message),
+            "\(rejection)"
         )
     }
 
@@ -92,8 +92,8 @@ import Testing
         input["MetricDataQueries"] = .array(
             (0..<30).map { ["Id": .string("m\($0)"), "MetricStat": stat] }
         )
-        let refusal = self.bench.refusal("GetMetricData", input)
-        #expect(isAccepted ? refusal == "accepted" : refusal.contains("more than 1000000"))
+        let rejection = self.bench.rejection("GetMetricData", input)
+        #expect(isAccepted ? rejection == "accepted" : rejection.contains("more than 1000000"))
     }
 
     @Test mutating func pagesHoldEveryDatapointOnce() throws {

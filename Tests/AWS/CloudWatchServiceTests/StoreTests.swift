@@ -26,12 +26,12 @@ import Testing
     }
 
     @Test func percentilesAreExactForFewValuesAndCloseForMany() throws {
-        var few = Tally()
+        var few = StatisticSet()
         for value in (1...100).reversed() { few.add(Double(value)) }
         #expect(
             [0, 50, 99, 99.9, 100].map { few.value(of: .percentile($0)) } == [1, 50, 99, 100, 100]
         )
-        var many = Tally()
+        var many = StatisticSet()
         for step in 0..<2_000 { many.add(Double(step * 7 % 2_000 * 5 + 1)) }
         for rank in [1.0, 50, 90, 99] {
             let found = try #require(many.value(of: .percentile(rank)))
@@ -47,19 +47,19 @@ import Testing
     }
 
     @Test func noPercentileIsMadeUp() {
-        var tally = Tally(count: 3, sum: 6, minimum: 1, maximum: 3)
+        var tally = StatisticSet(count: 3, sum: 6, minimum: 1, maximum: 3)
         #expect(tally.value(of: .percentile(50)) == nil)
         tally.add(2)
         #expect(tally.value(of: .percentile(50)) == nil && tally.value(of: .average) == 2)
-        #expect(Tally(-1).value(of: .percentile(50)) == nil)
-        #expect(Tally(count: 2, sum: 8, minimum: 4, maximum: 4).value(of: .percentile(50)) == 4)
+        #expect(StatisticSet(-1).value(of: .percentile(50)) == nil)
+        #expect(StatisticSet(count: 2, sum: 8, minimum: 4, maximum: 4).value(of: .percentile(50)) == 4)
     }
 
     @Test func whatIsOldIsKeptCoarserAndNothingTwice() {
         var bench = Bench()
         let end = 3 * 86_400
         for second in stride(from: 0, to: end, by: 10) {
-            bench.watch.record(Tally(1), of: self.metric, at: Bench.time(second))
+            bench.watch.record(StatisticSet(1), of: self.metric, at: Bench.time(second))
         }
         #expect(self.values(bench, 10, end - 900..<end) == Array(repeating: 1, count: 90))
         #expect(self.values(bench, 10, 0..<86_400).isEmpty)
@@ -78,7 +78,7 @@ import Testing
         for step in 0..<1_000 {
             let (second, value) = (step * 137 % 500, kinds[step % 500 % kinds.count])
             sums[second] += value
-            bench.watch.record(Tally(value), of: self.metric, at: Bench.time(second))
+            bench.watch.record(StatisticSet(value), of: self.metric, at: Bench.time(second))
         }
         #expect(self.values(bench, 1, 0..<500) == sums.reversed())
         #expect(self.values(bench, 1, 123..<301) == sums[123..<301].reversed())
@@ -87,7 +87,7 @@ import Testing
     @Test func aBusyCounterTakesAFewBytesPerSecond() {
         var bench = Bench()
         for second in 0..<3_600 {
-            bench.watch.record(Tally(1, count: 50), of: self.metric, at: Bench.time(second))
+            bench.watch.record(StatisticSet(1, count: 50), of: self.metric, at: Bench.time(second))
         }
         // An unpacked slot takes 48 bytes.
         #expect((900 * 5..<900 * 20).contains(bench.watch.metricBytes))
@@ -96,9 +96,9 @@ import Testing
     @Test func aFloodOfMetricsPushesOutThoseWrittenLongestAgo() {
         var bench = Bench()
         for number in 0...20_000 {
-            bench.watch.record(Tally(1), of: Metric("Flood", "\(number)"), at: Bench.time(0))
+            bench.watch.record(StatisticSet(1), of: Metric("Flood", "\(number)"), at: Bench.time(0))
             if number % 1_000 == 0 {
-                bench.watch.record(Tally(1), of: self.metric, at: Bench.time(0))
+                bench.watch.record(StatisticSet(1), of: self.metric, at: Bench.time(0))
             }
         }
         #expect(self.values(bench, 60, 0..<60) == [21])
@@ -131,13 +131,13 @@ import Testing
         (#""StatisticValues": {"Sum": 1}"#, "MissingParameter"),
     ]
 
-    @Test(arguments: refused) func oneBadDatumRefusesAll(members: String, code: String) {
+    @Test(arguments: refused) func oneBadDatumRejectsAll(members: String, code: String) {
         var bench = Bench()
         let data: JSONValue = [
             ["MetricName": "m", "Value": 1], Bench.json("{\"MetricName\": \"m\", \(members)}"),
         ]
-        let refusal = bench.refusal("PutMetricData", ["Namespace": "Shop", "MetricData": data])
-        #expect(refusal.hasPrefix(code + ": "), "\(refusal)")
+        let rejection = bench.rejection("PutMetricData", ["Namespace": "Shop", "MetricData": data])
+        #expect(rejection.hasPrefix(code + ": "), "\(rejection)")
         #expect(self.values(bench, 60, 0..<60).isEmpty)
     }
 }

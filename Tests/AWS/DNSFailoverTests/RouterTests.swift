@@ -3,7 +3,7 @@ import Primitives
 import Testing
 
 /// Three regions in a row: `a` is nearer to `b` than to `c`, and `c` nearer to `b` than to `a`.
-func makeRouter(_ change: (inout RoutingSettings) -> Void = { _ in }) -> Router {
+func makeRouter(_ change: (inout RoutingSettings) -> Void = { _ in }) -> FailoverRouter {
     var settings = RoutingSettings()
     change(&settings)
     let regions = [
@@ -11,22 +11,22 @@ func makeRouter(_ change: (inout RoutingSettings) -> Void = { _ in }) -> Router 
         RoutedRegion(name: "b", rank: 1, roundTrips: ["a": 70, "c": 90]),
         RoutedRegion(name: "c", rank: 2, roundTrips: ["a": 150, "b": 90]),
     ]
-    return Router(settings, regions: regions, seed: 1, now: .zero)
+    return FailoverRouter(settings, regions: regions, seed: 1, now: .zero)
 }
 
 private func second(_ count: UInt64) -> Instant { Instant(nanoseconds: .seconds(count)) }
 
-extension Router {
+extension FailoverRouter {
     fileprivate mutating func fail(_ regions: String...) {
         for region in regions {
-            for _ in 0..<self.settings.threshold { self.checked(region, passed: false, now: .zero) }
+            for _ in 0..<self.settings.threshold { self.recordCheck(region, passed: false, now: .zero) }
         }
     }
 
     /// What clients in `a`, `b` and `c` are told; a dash is an empty answer.
     fileprivate var told: String {
         var router = self
-        return ["a", "b", "c"].map { router.answer(.global, from: $0) ?? "-" }.joined()
+        return ["a", "b", "c"].map { router.resolve(.global, from: $0) ?? "-" }.joined()
     }
 }
 
@@ -36,7 +36,7 @@ extension Router {
         var router = makeRouter()
         let checks = [false, false, true, false, false, false, true, true, false, true, true, true]
         let told = checks.map { passed in
-            router.checked("a", passed: passed, now: .zero)
+            router.recordCheck("a", passed: passed, now: .zero)
             return router.told.prefix(1)
         }
         #expect(told.joined() == "aaaaabbbbbba")
@@ -46,7 +46,7 @@ extension Router {
     func events() {
         var router = makeRouter()
         var sent = [router.route(from: "c", connectedTo: nil, now: second(70))]
-        for time: UInt64 in [30, 60, 90] { router.checked("a", passed: false, now: second(time)) }
+        for time: UInt64 in [30, 60, 90] { router.recordCheck("a", passed: false, now: second(time)) }
         for time: UInt64 in [129, 130, 131] {
             sent.append(router.route(from: "c", connectedTo: "a", now: second(time)))
         }
@@ -54,7 +54,7 @@ extension Router {
         let expected = [
             RouteEvent(at: second(30), .checkFailed, "a"),
             RouteEvent(at: second(90), .unhealthy, "a"),
-            RouteEvent(at: second(90), .answerChanged, "b"),
+            RouteEvent(at: second(90), .responseChanged, "b"),
             RouteEvent(at: second(130), .redirected, "b", origin: "c"),
         ]
         #expect(router.events == expected)
@@ -76,7 +76,7 @@ extension Router {
         #expect(router.told == "abc")
         router.fail("c")
         #expect(router.told == "abb")
-        #expect(router.events.last == RouteEvent(at: .zero, .answerChanged, "b", origin: "c"))
+        #expect(router.events.last == RouteEvent(at: .zero, .responseChanged, "b", origin: "c"))
     }
 
     @Test("weights are shares, and a weight of zero is for when no other region is healthy")
@@ -101,7 +101,7 @@ extension Router {
         router.set("a", isOn: false, now: .zero)
         router.fail("b", "c")
         #expect(router.told == "bbb")
-        #expect(router.answer(.regional("a"), from: "b") == "a")
+        #expect(router.resolve(.regional("a"), from: "b") == "a")
     }
 
     @Test("an empty record fails checks and new connections, and is remembered after its end")
@@ -113,7 +113,7 @@ extension Router {
         #expect(route(0) == "a")
         router.set("a", hasEmptyRecord: true, now: second(1))
         #expect([route(59), route(60), route(60, on: "a")] == ["a", "-", "a"])
-        router.checked("a", passed: true, now: second(61))
+        router.recordCheck("a", passed: true, now: second(61))
         #expect(router.events.last?.kind == .checkFailed)
         router.set("a", hasEmptyRecord: false, now: second(62))
         #expect([route(159), route(160)] == ["-", "a"])
@@ -124,21 +124,21 @@ extension Router {
         var router = makeRouter()
         router.fail("b")
         #expect(router.route(from: "c", connectedTo: nil, now: .zero) == "a")
-        router.follow(router.settings, regions: Array(router.regions.dropFirst()), now: .zero)
+        router.reconfigure(router.settings, regions: Array(router.regions.dropFirst()), now: .zero)
         #expect(router.route(from: "c", connectedTo: nil, now: .zero) == "c")
     }
 
     @Test func onlyTheLatestEventsAreKept() {
         var router = makeRouter()
         for time: UInt64 in 0..<999 { router.set("c", isOn: time % 2 == 1, now: second(time)) }
-        #expect(router.events.count == Router.eventsMax)
+        #expect(router.events.count == FailoverRouter.eventsMax)
         #expect(router.events.last?.at == second(998))
     }
 
     @Test("the safety rule judges how switches stand in the end, and can be overridden")
     func safetyRule() throws {
         var controls = RoutingControls(off: ["b"])
-        #expect(throws: RoutingControls.Refusal.noneWouldBeOn) {
+        #expect(throws: RoutingControls.Rejection.noneWouldBeOn) {
             try controls.set([("a", false)], among: ["a", "b"], overridesRule: false)
         }
         try controls.set([("a", false), ("b", true)], among: ["a", "b"], overridesRule: false)

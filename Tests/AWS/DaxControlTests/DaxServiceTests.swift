@@ -7,20 +7,20 @@ import Testing
 /// A service with the sight that its host would show it.
 private struct Bench {
     var service = DaxService(region: "us-east-1")
-    var sight = DaxSight(firstPort: 8_300)
+    var observation = DaxHostState(firstPort: 8_300)
 
     init() {
-        self.sight.freeSlot = 13
-        self.sight.zones = ["a", "b"]
+        self.observation.freeSlot = 13
+        self.observation.zones = ["a", "b"]
     }
 
     @discardableResult
     mutating func ask(_ operation: String, _ input: JSONValue = [:]) throws -> JSONValue {
-        try self.service.answer(operation, input, self.sight, at: WallTime(seconds: 1_000_000))
+        try self.service.handleRequest(operation, input, self.observation, at: WallTime(seconds: 1_000_000))
     }
 
     /// The code of a refusal, which must have changed nothing.
-    mutating func refusal(_ operation: String, _ input: JSONValue) -> String? {
+    mutating func rejection(_ operation: String, _ input: JSONValue) -> String? {
         let before = self.service.saved
         do {
             try self.ask(operation, input)
@@ -41,7 +41,7 @@ private struct Bench {
 
     mutating func makeShop(_ changes: JSONValue = [:]) throws {
         try self.ask("CreateCluster", Self.creation(changes))
-        self.sight.serving["shop"] = [0, 1, 2]
+        self.observation.serving["shop"] = [0, 1, 2]
     }
 
     mutating func describe(_ name: String = "shop") throws -> JSONValue {
@@ -49,7 +49,7 @@ private struct Bench {
         return output["Clusters"]?.array?.first ?? .null
     }
 
-    var places: [Int] { self.service.orders.flatMap(\.nodes).map(\.place) }
+    var places: [Int] { self.service.desiredClusters.flatMap(\.nodes).map(\.position) }
 }
 
 @Suite("The control plane of DAX") struct DaxServiceTests {
@@ -62,13 +62,13 @@ private struct Bench {
             ([2], "available", 1),
         ]
         for (serving, status, active) in steps {
-            bench.sight.serving["shop"] = serving
+            bench.observation.serving["shop"] = serving
             let cluster = try bench.describe()
             #expect(cluster["Status"] == status)
             #expect(cluster["ActiveNodes"] == active)
             #expect(cluster["ClusterDiscoveryEndpoint"]?["URL"] == "dax://127.0.0.1:8456")
         }
-        #expect(bench.service.orders.flatMap(\.nodes).map(\.zone) == ["a", "b", "a"])
+        #expect(bench.service.desiredClusters.flatMap(\.nodes).map(\.zone) == ["a", "b", "a"])
     }
 
     @Test("nodes leave by name, and new ones take the lowest free places")
@@ -80,15 +80,15 @@ private struct Bench {
         ]
         try bench.ask("DecreaseReplicationFactor", fewer)
         #expect(bench.places == [1, 2])
-        bench.sight.serving["shop"] = [1, 2]
+        bench.observation.serving["shop"] = [1, 2]
         let more: JSONValue = ["ClusterName": "shop", "NewReplicationFactor": 4]
         try bench.ask("IncreaseReplicationFactor", more)
         #expect(bench.places == [0, 1, 2, 3])
-        let code = bench.refusal("DecreaseReplicationFactor", fewer)
+        let code = bench.rejection("DecreaseReplicationFactor", fewer)
         #expect(code == "InvalidClusterStateFault")
     }
 
-    @Test("what cannot be made is refused by its name") func refusals() throws {
+    @Test("what cannot be made is refused by its name") func rejections() throws {
         var bench = Bench()
         try bench.makeShop()
         let invalid = "InvalidParameterValueException"
@@ -106,7 +106,7 @@ private struct Bench {
         ]
         for (var changes, expected) in cases {
             changes["ClusterName"] = changes["ClusterName"] ?? "other"
-            let code = bench.refusal("CreateCluster", Bench.creation(changes))
+            let code = bench.rejection("CreateCluster", Bench.creation(changes))
             #expect(code == expected, "\(changes)")
         }
     }
@@ -115,15 +115,15 @@ private struct Bench {
         var bench = Bench()
         try bench.makeShop()
         let other = Bench.creation(["ClusterName": "other", "ReplicationFactor": 11])
-        bench.sight.elsewhere = Array(repeating: bench.service.orders[0], count: 7)
-        var code = bench.refusal("CreateCluster", other)
+        bench.observation.otherRegionClusters = Array(repeating: bench.service.desiredClusters[0], count: 7)
+        var code = bench.rejection("CreateCluster", other)
         #expect(code == "ClusterQuotaForCustomerExceededFault")
-        bench.sight.elsewhere.removeLast()
-        bench.sight.elsewhere[0].nodes += bench.service.orders[0].nodes
-        code = bench.refusal("CreateCluster", other)
+        bench.observation.otherRegionClusters.removeLast()
+        bench.observation.otherRegionClusters[0].nodes += bench.service.desiredClusters[0].nodes
+        code = bench.rejection("CreateCluster", other)
         #expect(code == "NodeQuotaForCustomerExceededFault")
-        (bench.sight.elsewhere, bench.sight.freeSlot) = ([], nil)
-        code = bench.refusal("CreateCluster", other)
+        (bench.observation.otherRegionClusters, bench.observation.freeSlot) = ([], nil)
+        code = bench.rejection("CreateCluster", other)
         #expect(code == "InsufficientClusterCapacityFault")
     }
 
@@ -148,10 +148,10 @@ private struct Bench {
         let after = try bench.describe()
         #expect(after == before)
         #expect(bench.service.saved == saved)
-        #expect(bench.service.orders.map(\.lifetimes) == [Lifetimes(item: 7_000_000)])
+        #expect(bench.service.desiredClusters.map(\.lifetimes) == [DaxTTLs(item: 7_000_000)])
         let codes = [
-            bench.refusal("UpdateParameterGroup", update),
-            bench.refusal("DeleteSubnetGroup", ["SubnetGroupName": "net"]),
+            bench.rejection("UpdateParameterGroup", update),
+            bench.rejection("DeleteSubnetGroup", ["SubnetGroupName": "net"]),
         ]
         #expect(codes == ["InvalidParameterGroupStateFault", "SubnetGroupInUseFault"])
     }
@@ -159,14 +159,14 @@ private struct Bench {
     @Test("the topology's cluster is described and rebooted, and neither changed nor saved")
     func declared() throws {
         var bench = Bench()
-        let nodes = [ClusterOrder.Node(place: 0, zone: "a")]
-        bench.sight.declared = .init(name: "cache", slot: 1, nodes: nodes, lifetimes: Lifetimes())
+        let nodes = [DaxClusterSpec.Node(position: 0, zone: "a")]
+        bench.observation.declared = .init(name: "cache", slot: 1, nodes: nodes, lifetimes: DaxTTLs())
         let cluster = try bench.describe("cache")
         #expect(cluster["ClusterDiscoveryEndpoint"]?["Port"] == 8_312)
-        let code = bench.refusal("DeleteCluster", ["ClusterName": "cache"])
+        let code = bench.rejection("DeleteCluster", ["ClusterName": "cache"])
         #expect(code == "InvalidClusterStateFault")
         try bench.ask("RebootNode", ["ClusterName": "cache", "NodeId": "cache-a"])
-        let reboots = bench.service.takeReboots().map(\.place)
+        let reboots = bench.service.drainReboots().map(\.place)
         #expect(reboots == [0])
         #expect(bench.service.saved == DaxService(region: "us-east-1").saved)
     }

@@ -29,7 +29,7 @@ struct Bench {
     mutating func start(_ place: Int) {
         let members = Array(self.nodes.indices)
         self.nodes[place] = CacheNode(
-            place: place,
+            position: place,
             members: members,
             settings: self.settings,
             now: self.now
@@ -60,13 +60,13 @@ struct Bench {
         return id
     }
 
-    mutating func answer(_ response: OperationResponse, at index: Int = 0) {
-        self.answer(.success(response), at: index)
+    mutating func respond(_ response: OperationResponse, at index: Int = 0) {
+        self.respond(.success(response), at: index)
     }
 
-    mutating func answer(_ outcome: Result<OperationResponse, ServiceError>, at index: Int = 0) {
+    mutating func respond(_ outcome: Result<OperationResponse, ServiceError>, at index: Int = 0) {
         let ask = self.asks.remove(at: index)
-        self.step(ask.node, .answered(ask.id, CacheReply(outcome)))
+        self.step(ask.node, .response(ask.id, CacheReply(outcome)))
     }
 
     /// What a node holds of an item: its value, 0 for "there is none", nil for no entry.
@@ -83,7 +83,7 @@ struct Bench {
     /// Has a miss bring an item in.
     mutating func warm(_ name: String, _ value: Int?, at place: Int = 0) {
         self.send(.get(name), to: place)
-        self.answer(.found(name, value), at: self.asks.count - 1)
+        self.respond(.found(name, value), at: self.asks.count - 1)
     }
 
     mutating func step(_ place: Int, _ event: CacheEvent) {
@@ -104,11 +104,11 @@ struct Bench {
             let bytes = message.encoded
             #expect((try? CacheMessage(decoding: bytes, in: bytes.indices)) == message)
             return [(other, .message(message, from: place))]
-        case .answer(let id, let reply):
-            if let from = self.forwards[id] { return [(from.node, .answered(from.ask, reply))] }
+        case .respond(let id, let reply):
+            if let from = self.forwards[id] { return [(from.node, .response(from.ask, reply))] }
             #expect(self.replies.updateValue(reply, forKey: id) == nil, "one answer")
-        case .ask(let id, let operation, nil): self.asks.append((place, id, operation))
-        case .ask(let id, let operation, let other?):
+        case .sendRequest(let id, let operation, nil): self.asks.append((place, id, operation))
+        case .sendRequest(let id, let operation, let other?):
             self.forwards[self.nextRequest] = (place, id)
             self.send(operation, to: other, isForwarded: true)
         }
@@ -137,7 +137,7 @@ extension Operation {
 
     static func update(_ name: String, returning values: ReturnValues) -> Operation {
         var write = ItemWrite(table: "things", action: .update(key: key(name), nil))
-        write.terms.returnValues = values
+        write.options.returnValues = values
         return .write(write)
     }
 }

@@ -9,12 +9,12 @@ import Testing
         bench.warm("a", 1, at: 2)
         bench.send(.put("b", 2), to: 1)
         #expect(bench.asks.map(\.node) == [0])
-        bench.answer(.changed)
+        bench.respond(.changed)
         for place in 0..<3 {
             #expect([bench.held("a", at: place), bench.held("b", at: place)] == [1, 2])
         }
         #expect(
-            bench.nodes.flatMap { $0!.figures.tables }.map { [$0.itemMisses, $0.writes] } == [
+            bench.nodes.flatMap { $0!.metrics.tables }.map { [$0.itemMisses, $0.writes] } == [
                 [1, 1]
             ]
         )
@@ -49,15 +49,15 @@ import Testing
         bench.frozen = [0]
         let read = bench.send(.get("b"), to: 2)
         let write = bench.send(.put("c", 1), to: 2)
-        bench.pass(CacheLimits.silence + CacheLimits.tick)
+        bench.pass(CacheLimits.peerTimeout + CacheLimits.tick)
         #expect(throws: ServiceError.self) { try bench.replies[write]?.outcome.get() }
         #expect(bench.primaries == [0, 1, 1])
-        bench.answer(.found("b", 1))
+        bench.respond(.found("b", 1))
         #expect(bench.response(read) == .found("b", 1))
         // What it writes before it knows reaches the others as a doubt.
         bench.frozen = []
         bench.send(.put("a", 2))
-        bench.answer(.changed)
+        bench.respond(.changed)
         bench.pass(CacheLimits.tick)
         #expect(bench.primaries == [1, 1, 1])
         for place in 0..<3 { #expect(bench.held("a", at: place) == nil) }
@@ -68,10 +68,10 @@ import Testing
         bench.warm("a", 1)
         bench.frozen = [1]
         bench.send(.put("a", 2))
-        bench.answer(.changed)
+        bench.respond(.changed)
         bench.frozen = []
         bench.pass(CacheLimits.tick)
-        #expect(bench.held("a", at: 1) == nil && bench.nodes[1]?.figures.emptied == 1)
+        #expect(bench.held("a", at: 1) == nil && bench.nodes[1]?.metrics.emptied == 1)
     }
 
     @Test("so does one that has heard less of the former primary than the new one") func origin() {
@@ -79,7 +79,7 @@ import Testing
         bench.warm("a", 1)
         bench.frozen = [2]
         bench.send(.put("a", 2))
-        bench.answer(.changed)
+        bench.respond(.changed)
         bench.frozen = []
         bench.kill(0)
         #expect(bench.primaries == [nil, 1, 1])
@@ -98,7 +98,7 @@ import Testing
         bench.warm("a", 1)
         bench.send(.get("b"))
         bench.step(2, .flush("things"))
-        bench.answer(.found("b", 1))
+        bench.respond(.found("b", 1))
         #expect(bench.nodes.map { $0?.store.bytes } == [0, 0, 0])
     }
 }

@@ -13,7 +13,7 @@ import Testing
         var bench = Bench { $0.itemLifetime = .seconds(1) }
         let miss = bench.send(.get("a"))
         bench.pass(.milliseconds(400))
-        bench.answer(.found("a", value))
+        bench.respond(.found("a", value))
         bench.pass(.milliseconds(500))
         let hit = bench.send(.get("a"))
         #expect(
@@ -30,8 +30,8 @@ import Testing
         var bench = Bench()
         let part = Operation.get("a") { $0.projection = Array("pk".utf8) }
         let miss = bench.send(part)
-        #expect(bench.asks[0].operation == Operation.get("a").tellingVersions())
-        bench.answer(.found("a", 1))
+        #expect(bench.asks[0].operation == Operation.get("a").reportingVersions())
+        bench.respond(.found("a", 1))
         let hit = bench.send(part)
         for id in [miss, hit] { #expect(bench.response(id) == .getItem(.init(item: key("a")))) }
         #expect(bench.held("a") == 1)
@@ -41,7 +41,7 @@ import Testing
         var bench = Bench()
         bench.warm("a", 1)
         let read = bench.send(.get("a") { $0.consistentRead = true })
-        bench.answer(.found("a", 2))
+        bench.respond(.found("a", 2))
         #expect(bench.response(read) == .found("a", 2))
         #expect(bench.held("a") == 1)
     }
@@ -60,14 +60,14 @@ import Testing
         var page = PageResponse(items: [item("a", 1)], count: 1, scannedCount: 9)
         page.consumed = ConsumedCapacity(table: "things", halfUnits: 5)
         let miss = bench.send(.scan(ScanRequest(table: "things")))
-        bench.answer(.page(page))
+        bench.respond(.page(page))
         #expect(bench.held("a") == nil)
         bench.send(.put("a", 2))
-        bench.answer(.changed)
+        bench.respond(.changed)
         let hit = bench.send(.scan(ScanRequest(table: "things")))
         page.consumed = nil
         for id in [miss, hit] { #expect(bench.response(id) == .page(page)) }
-        #expect(bench.nodes[0]?.figures.tables.map(\.savedHalfUnits) == [5])
+        #expect(bench.nodes[0]?.metrics.tables.map(\.savedHalfUnits) == [5])
     }
 
     @Test("of a batch what was found and what is absent, not what is unprocessed") func batch() {
@@ -76,14 +76,14 @@ import Testing
         let table = { (names: [String]) in BatchGetTable(table: "things", keys: names.map(key)) }
         let read = bench.send(.batchGetItem(.init(tables: [table(["a", "b", "c", "d"])])))
         #expect(bench.asks[0].operation == .batchGetItem(.init(tables: [table(["b", "c", "d"])])))
-        let answer = { (items: [Item]) in
+        let response = { (items: [Item]) in
             let results = [BatchGetResult(table: "things", items: items)]
             return OperationResponse.batchGetItem(
                 .init(results: results, unprocessed: [table(["d"])])
             )
         }
-        bench.answer(answer([item("b", 2)]))
-        #expect(bench.response(read) == answer([item("a", 1), item("b", 2)]))
+        bench.respond(response([item("b", 2)]))
+        #expect(bench.response(read) == response([item("a", 1), item("b", 2)]))
         #expect(["b", "c", "d"].map { bench.held($0) } == [2, 0, nil])
     }
 
@@ -92,10 +92,10 @@ import Testing
         var bench = Bench()
         bench.warm("a", 1)
         bench.send(.put("a", 2))
-        bench.answer(.failure(.conditionFailed(item: nil)))
+        bench.respond(.failure(.conditionFailed(item: nil)))
         #expect(bench.held("a") == 1)
         bench.send(.put("a", 3))
-        bench.answer(.failure(.internalServer))
+        bench.respond(.failure(.internalServer))
         #expect(bench.held("a") == nil)
     }
 
@@ -103,15 +103,15 @@ import Testing
         var bench = Bench()
         let first = bench.send(.update("a", returning: .none))
         #expect(
-            bench.asks[0].operation == Operation.update("a", returning: .allNew).tellingVersions()
+            bench.asks[0].operation == Operation.update("a", returning: .allNew).reportingVersions()
         )
-        bench.answer(.itemChanged(.init(attributes: item("a", 1))))
+        bench.respond(.itemChanged(.init(attributes: item("a", 1))))
         #expect(bench.response(first) == .changed && bench.held("a") == 1)
         let second = bench.send(.update("a", returning: .allOld))
         let former = OperationResponse.itemChanged(.init(attributes: item("a", 1)))
-        bench.answer(former)
+        bench.respond(former)
         #expect(bench.response(second) == nil && bench.held("a") == nil)
-        bench.answer(.found("a", 2))
+        bench.respond(.found("a", 2))
         #expect(bench.response(second) == former && bench.held("a") == 2)
     }
 
@@ -120,37 +120,37 @@ import Testing
         var bench = Bench()
         bench.send(.get("a"))
         bench.send(.put("a", 2))
-        bench.answer(.failure(.internalServer), at: 1)
-        bench.answer(.found("a", 1))
+        bench.respond(.failure(.internalServer), at: 1)
+        bench.respond(.found("a", 1))
         #expect(bench.held("a") == nil)
     }
 
     @Test("of writes that overlap, what the database has afterwards") func overlap() {
         var bench = Bench()
         for value in [1, 2] { bench.send(.put("a", value)) }
-        bench.answer(.changed, at: 1)
-        bench.answer(.changed)
+        bench.respond(.changed, at: 1)
+        bench.respond(.changed)
         #expect(bench.held("a") == nil)
         #expect(
             bench.asks.map(\.operation) == [
-                Operation.get("a") { $0.consistentRead = true }.tellingVersions()
+                Operation.get("a") { $0.consistentRead = true }.reportingVersions()
             ]
         )
-        bench.answer(.found("a", 2))
+        bench.respond(.found("a", 2))
         #expect(bench.held("a") == 2)
     }
 
     @Test("what the winner of a race has written, although the loser ends last") func race() {
         var bench = Bench()
         for value in [1, 2] { bench.send(.put("a", value)) }
-        bench.answer(.changed)
-        bench.answer(.failure(.conditionFailed(item: nil)))
+        bench.respond(.changed)
+        bench.respond(.failure(.conditionFailed(item: nil)))
         // A third loses too, while the item is read.
         bench.send(.put("a", 3))
-        bench.answer(.failure(.conditionFailed(item: nil)), at: 1)
-        bench.answer(.found("a", 1))
+        bench.respond(.failure(.conditionFailed(item: nil)), at: 1)
+        bench.respond(.found("a", 1))
         #expect(bench.held("a") == nil)
-        bench.answer(.found("a", 1))
+        bench.respond(.found("a", 1))
         #expect(bench.held("a") == 1 && bench.asks.isEmpty)
     }
 
@@ -160,9 +160,9 @@ import Testing
         let actions: [ItemWrite.Action] = [.put(item("a", 2)), .check(key: key("b"))]
         let writes = actions.map { ItemWrite(table: "things", action: $0) }
         let id = bench.send(.transactWriteItems(.init(actions: writes)))
-        bench.answer(.transactWriteItems(.init()))
+        bench.respond(.transactWriteItems(.init()))
         #expect(bench.response(id) != nil && bench.held("a") == nil)
-        bench.answer(.transactGetItems(.init(items: [item("a", 2)])))
+        bench.respond(.transactGetItems(.init(items: [item("a", 2)])))
         #expect([bench.held("a"), bench.held("b")] == [2, 1])
     }
 }

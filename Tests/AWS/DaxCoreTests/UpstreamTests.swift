@@ -13,7 +13,7 @@ import Testing
     }
 
     private static func decode(_ name: String, _ body: [UInt8]) throws -> Operation {
-        let kind = try #require(Registry.all.first { $0.name == name })
+        let kind = try #require(OperationRegistry.all.first { $0.name == name })
         return try OperationDecoder.decode(kind, body: body.indices, in: body)
     }
 
@@ -82,13 +82,13 @@ import Testing
         let operation = try Self.decode(parts[0], Self.bytes(parts[1]))
         let written = RequestWriter.request(operation)
         #expect(try Self.decode(written.name, written.body) == operation)
-        let answer = Self.bytes(parts[2])
-        let read = try AnswerReader.outcome(of: operation, status: 200, body: answer).get()
+        let response = Self.bytes(parts[2])
+        let read = try UpstreamResponseReader.outcome(of: operation, status: 200, body: response).get()
         #expect(
             String(decoding: ResponseEncoder.encode(read), as: UTF8.self)
-                == String(decoding: answer, as: UTF8.self)
+                == String(decoding: response, as: UTF8.self)
         )
-        let cut = AnswerReader.outcome(of: operation, status: 200, body: answer.dropLast())
+        let cut = UpstreamResponseReader.outcome(of: operation, status: 200, body: response.dropLast())
         #expect(cut == .failure(.internalServer))
     }
 
@@ -100,7 +100,7 @@ import Testing
             ServiceError.transactionCancelled(reasons), .conditionFailed(item: key("a")),
             .requestedResourceNotFound,
         ] {
-            #expect(AnswerReader.error(status: 400, body: ResponseEncoder.encode(error)) == error)
+            #expect(UpstreamResponseReader.error(status: 400, body: ResponseEncoder.encode(error)) == error)
         }
     }
 }

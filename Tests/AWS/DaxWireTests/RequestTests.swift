@@ -6,14 +6,14 @@ import Testing
 @Suite("Requests and answers of DAX") struct RequestTests {
     let reader = Reader()
 
-    @Test func aGetAsksForTheWholeItemAndAnswersByPositions() throws {
+    @Test func aGetAsksForTheWholeItemAndResponsesByPositions() throws {
         var get = GetItemRequest(table: "tab", key: Samples.key)
         get.consistentRead = true
         #expect(try self.reader.operation(Samples.get) == .getItem(get))
         let item = Item(["pk": "a", "sk": 1, "l": [["x": 7], 8, 9]])
-        let found = try self.reader.answer(Samples.get, .success(.getItem(.init(item: item))))
+        let found = try self.reader.respond(Samples.get, .success(.getItem(.init(item: item))))
         #expect(found == bytes("80 a1 00 a2 0009 0107"))
-        let missing = try self.reader.answer(Samples.get, .success(.getItem(.init(item: nil))))
+        let missing = try self.reader.respond(Samples.get, .success(.getItem(.init(item: nil))))
         #expect(missing == bytes("80 a0"))
     }
 
@@ -22,12 +22,12 @@ import Testing
             throw ServiceError.internalServer
         }
         #expect(write.action == .put(Samples.key))
-        #expect(write.terms.returnValues == .allOld)
+        #expect(write.options.returnValues == .allOld)
         let expected = "NOT (#0=:0 OR #1<:0) AND (#2 IN(:0,:1) AND size(#3) BETWEEN :0 AND :1)"
-        #expect(text(write.terms.condition) == expected)
-        #expect(write.terms.bindings.names?.map { text($0.name) } == ["a", "b", "c", "d"])
+        #expect(text(write.options.condition) == expected)
+        #expect(write.options.bindings.names?.map { text($0.name) } == ["a", "b", "c", "d"])
         let half = AttributeValue.number(try DecimalNumber(text: "2.5"))
-        #expect(write.terms.bindings.values?.map(\.value) == [1, half])
+        #expect(write.options.bindings.values?.map(\.value) == [1, half])
     }
 
     @Test func twoExpressionsShareNamesButNotValues() throws {
@@ -35,10 +35,10 @@ import Testing
             case .update(_, let update) = write.action
         else { throw ServiceError.internalServer }
         #expect(text(update) == "SET #0=if_not_exists(#0,:0)+:0,#1.#2[1]=:1 REMOVE #3 ADD #4 :2")
-        #expect(text(write.terms.condition) == "#0<>:3")
+        #expect(text(write.options.condition) == "#0<>:3")
         let map: AttributeValue = ["k": [.null, true, .binary([0x78])]]
         let values: [AttributeValue] = [1, map, .stringSet([[0x78], [0x79]]), 1]
-        #expect(write.terms.bindings.values?.map(\.value) == values)
+        #expect(write.options.bindings.values?.map(\.value) == values)
     }
 
     @Test func pagesAskForWholeAttributes() throws {
@@ -57,7 +57,7 @@ import Testing
     @Test func whatABatchHasLeftComesBackWithItsKeys() throws {
         let left = BatchGetTable(table: "tab", keys: [Samples.key])
         let read = BatchGetItemResponse(results: [], unprocessed: [left])
-        let keys = try self.reader.answer(Samples.batchGet, .success(.batchGetItem(read)))
+        let keys = try self.reader.respond(Samples.batchGet, .success(.batchGetItem(read)))
         #expect(keys == bytes("80 82 a0 a1 63746162 81 466161c11c0000 80"))
 
         let other = Item(["pk": "b", "sk": 1])
@@ -65,7 +65,7 @@ import Testing
         let request = BatchWriteItemRequest(tables: [table])
         #expect(try self.reader.operation(Samples.batchWrite) == .batchWriteItem(request))
         let written = BatchWriteItemResponse(unprocessed: [table])
-        let writes = try self.reader.answer(Samples.batchWrite, .success(.batchWriteItem(written)))
+        let writes = try self.reader.respond(Samples.batchWrite, .success(.batchWriteItem(written)))
         let whole = wrapped(try self.reader.define(bytes("82 62706b 62736b")) + bytes("6161 01"))
         let start = bytes("80 a1 63746162 84 466161c11c0000")
         #expect(writes == start + whole + bytes("466162c11c0000 f6 80 a0"))
@@ -74,10 +74,10 @@ import Testing
     @Test func aCancelledTransactionTellsReasonsAndItems() throws {
         let reason = CancellationReason(.conditionalCheckFailed, "m", item: Samples.key)
         let error = ServiceError.transactionCancelled([reason])
-        let answer = try self.reader.answer(Samples.transactWrite, .failure(error))
-        #expect(answer.starts(with: bytes("85 04 1825 1826 1827 183a")))
+        let response = try self.reader.respond(Samples.transactWrite, .failure(error))
+        #expect(response.starts(with: bytes("85 04 1825 1826 1827 183a")))
         let end = bytes("190190 83 76") + Array("ConditionalCheckFailed".utf8) + bytes("616d 4101")
-        #expect(Array(answer.suffix(end.count)) == end)
+        #expect(Array(response.suffix(end.count)) == end)
     }
 
     /// A number, and what the Python client makes of it as a sort key and as a value.
@@ -111,17 +111,17 @@ import Testing
         let put = try self.reader.call(bytes(Samples.putStart) + key + others + [0xF6])
         #expect(put.operation == .write(ItemWrite(table: "tab", action: .put(item))))
         let page = PageResponse(items: [item], count: 1, scannedCount: 1)
-        let answer = try self.reader.answer(Samples.scan, .success(.page(page)))
-        #expect(answer == bytes("80 a3 07 81 82") + key + others + bytes("0801 0a01"))
+        let response = try self.reader.respond(Samples.scan, .success(.page(page)))
+        #expect(response == bytes("80 a3 07 81 82") + key + others + bytes("0801 0a01"))
     }
 
     @Test func listsAreTheSameAtEveryNodeThatHasReadTheirLines() throws {
         let names = bytes("82 6161 6162")
         let number = try self.reader.define(names)
-        let (later, lines) = (Reader(), self.reader.lists.takeUnsaved())
+        let (later, lines) = (Reader(), self.reader.lists.drainUnsaved())
         #expect(!self.reader.lists.hasUnsaved)
-        #expect(later.refusal(bytes("011a27f9bd71") + number) == .unknownList)
-        later.lists.learn((Array("YW\n!\n".utf8) + lines)[...])
+        #expect(later.rejection(bytes("011a27f9bd71") + number) == .unknownList)
+        later.lists.load((Array("YW\n!\n".utf8) + lines)[...])
         #expect(try later.names(of: number) == names)
         #expect(try later.define(names) == number)
         #expect(!later.lists.hasUnsaved)
@@ -133,7 +133,7 @@ import Testing
             _ = try self.reader.request([0x01, 0x3A, 0x49, 0x59, 0x27, 0xBB, 0x81, 0x63] + name)
         }
         let response = ItemChangedResponse(attributes: Item(["pk": "a", "sk": 1, "new": 1]))
-        let answer = try self.reader.answer(Samples.put, .success(.itemChanged(response)))
-        #expect(answer.starts(with: bytes("81 03")))
+        let reply = try self.reader.respond(Samples.put, .success(.itemChanged(response)))
+        #expect(reply.starts(with: bytes("81 03")))
     }
 }

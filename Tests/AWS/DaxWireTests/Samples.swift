@@ -17,7 +17,7 @@ enum Samples {
     )
     static let key = Item(["pk": "a", "sk": 1])
 
-    static let greeting = "674a37796e65354700f6a169557365724167656e7462707900"
+    static let heartbeat = "674a37796e65354700f6a169557365724167656e7462707900"
     /// Strongly, of `l[2], l[0].x, gone`.
     static let get = """
         011a0fb0cc6a43746162466161c11c0000bf02f5030000581c8201838312616cd90cfc028412616cd90cfc00
@@ -83,19 +83,19 @@ struct Reader {
 
     func operation(_ hex: String) throws -> Operation { try self.call(bytes(hex)).operation }
 
-    func answer(_ hex: String, _ outcome: Result<OperationResponse, ServiceError>) throws -> [UInt8]
+    func respond(_ hex: String, _ outcome: Result<OperationResponse, ServiceError>) throws -> [UInt8]
     {
         var output: [UInt8] = []
-        try self.call(bytes(hex)).answer(outcome, self.lists, to: &output)
+        try self.call(bytes(hex)).appendResponse(outcome, self.lists, to: &output)
         return output
     }
 
     /// The answer about a list, after its empty list of errors.
     func answered(_ message: [UInt8]) throws -> [UInt8] {
-        guard case .answered(let answer) = try self.request(message) else {
+        guard case .immediateResponse(let response) = try self.request(message) else {
             throw ServiceError.internalServer
         }
-        return Array(answer.dropFirst())
+        return Array(response.dropFirst())
     }
 
     /// The number of a list, as CBOR.
@@ -107,7 +107,7 @@ struct Reader {
         try self.answered(bytes("011a27f9bd71") + number)
     }
 
-    func refusal(_ message: [UInt8]) -> ServiceError? {
+    func rejection(_ message: [UInt8]) -> ServiceError? {
         do {
             _ = try self.request(message)
             return nil

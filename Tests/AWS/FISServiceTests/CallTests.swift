@@ -22,7 +22,7 @@ import Testing
 
     static let range = "'duration' must be within a range of 1 to 720 minutes."
 
-    static let refusals: [(JSONValue, String)] = [
+    static let rejections: [(JSONValue, String)] = [
         (one(Sample.wait("PT13H")), range),
         (one(Sample.wait("PT59S")), range),
         (one(Sample.wait("P1D")), range),
@@ -51,11 +51,11 @@ import Testing
         (waits(10, sequenced: 11), "The number of actions cannot exceed 20."),
     ]
 
-    @Test(arguments: refusals) func refused(template: JSONValue, message: String) {
+    @Test(arguments: rejections) func refused(template: JSONValue, message: String) {
         var rig = Rig()
-        let answer = rig.create(template)
-        #expect(answer["message"]?.string?.contains(message) == true, "\(answer)")
-        #expect(answer["status"] == (message.contains("exceed") ? 402 : 400))
+        let response = rig.create(template)
+        #expect(response["message"]?.string?.contains(message) == true, "\(response)")
+        #expect(response["status"] == (message.contains("exceed") ? 402 : 400))
         #expect(rig.call("GET", "/experimentTemplates")["experimentTemplates"] == [])
     }
 
@@ -86,8 +86,8 @@ import Testing
         #expect(started["experiment"]?["state"]?["status"] == "initiating")
         #expect(rig.call("POST", "/experiments", order) == started)
         order["experimentTemplateId"] = rig.create(Self.plain)["experimentTemplate"]?["id"]
-        let refusal = rig.call("POST", "/experiments", order)["message"]
-        #expect(refusal == "clientToken t is not assigned to this resource.")
+        let rejection = rig.call("POST", "/experiments", order)["message"]
+        #expect(rejection == "clientToken t is not assigned to this resource.")
     }
 
     @Test("five run at once, and the latest 200 are kept") func bounds() throws {
@@ -95,8 +95,8 @@ import Testing
         let ids = try (0..<5).map { _ in try rig.start(Self.plain) }
         var order: JSONValue = ["clientToken": "sixth"]
         order["experimentTemplateId"] = rig.experiment(ids[0])["experimentTemplateId"]
-        let refusal = rig.call("POST", "/experiments", order)["message"]
-        #expect(refusal == "The number of active experiments cannot exceed 5.")
+        let rejection = rig.call("POST", "/experiments", order)["message"]
+        #expect(rejection == "The number of active experiments cannot exceed 5.")
         rig.call("DELETE", "/experiments/\(ids[4])")
         var latest: [String] = []
         for _ in 0..<200 {
@@ -146,8 +146,8 @@ import Testing
     ])
     func unknown(target: String, status: Int, message: String) {
         var rig = Rig()
-        let answer = rig.call("GET", target)
-        #expect(answer["status"]?.int == status)
-        #expect(answer["message"]?.string?.contains(message) == true, "\(answer)")
+        let response = rig.call("GET", target)
+        #expect(response["status"]?.int == status)
+        #expect(response["message"]?.string?.contains(message) == true, "\(response)")
     }
 }

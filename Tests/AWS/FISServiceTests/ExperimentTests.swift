@@ -11,7 +11,7 @@ import Testing
     static let guarded = Sample.template(sequence, targets: Sample.tables, alarm: Rig.alarm)
 
     /// In the middle of the pause.
-    static func underWay(isHeld: Bool = false) throws -> (Rig, String) {
+    static func inFlight(isHeld: Bool = false) throws -> (Rig, String) {
         var rig = Rig()
         rig.alarms = [Rig.alarm: "OK"]
         rig.isHeld = isHeld
@@ -21,7 +21,7 @@ import Testing
     }
 
     @Test("actions start after those that they name, and take their time") func order() throws {
-        var (rig, id) = try Self.underWay()
+        var (rig, id) = try Self.inFlight()
         #expect(rig.injected.map(\.at) == [60])
         #expect(rig.standing(id) == "running: first completed, pause running, last pending")
         rig.pass(seconds: 149)
@@ -29,10 +29,10 @@ import Testing
         rig.pass(seconds: 1)
         #expect(rig.standing(id) == "completed: first completed, pause completed, last completed")
         #expect(rig.experiment(id)["endTime"]?.numberText.flatMap { Double($0) } == 1_240)
-        #expect(try Template(Self.guarded).seconds == 240)
+        #expect(try ExperimentTemplate(Self.guarded).seconds == 240)
         #expect(rig.service.isIdle)
-        let refusal = rig.call("DELETE", "/experiments/\(id)")["message"]?.string
-        #expect(refusal == "Cannot modify the state of an experiment in final state: \(id).")
+        let rejection = rig.call("DELETE", "/experiments/\(id)")["message"]?.string
+        #expect(rejection == "Cannot modify the state of an experiment in final state: \(id).")
     }
 
     @Test("a tag shortens minutes") func shortened() throws {
@@ -47,7 +47,7 @@ import Testing
     }
 
     @Test("it has stopped only when its fault is healed") func stopped() throws {
-        var (rig, id) = try Self.underWay()
+        var (rig, id) = try Self.inFlight()
         rig.call("DELETE", "/experiments/\(id)")
         #expect(rig.standing(id) == "stopping: first completed, pause stopping, last cancelled")
         rig.settle()
@@ -56,24 +56,24 @@ import Testing
     }
 
     @Test(arguments: [true, false]) func stoppedWhileItsFaultIsInjected(takesEffect: Bool) throws {
-        var (rig, id) = try Self.underWay(isHeld: true)
+        var (rig, id) = try Self.inFlight(isHeld: true)
         let action = try #require(rig.held.first?.action)
-        #expect(rig.service.wants(action))
+        #expect(rig.service.needsInjection(action))
         rig.call("DELETE", "/experiments/\(id)")
         rig.pass(seconds: 5)
-        #expect(rig.standing(id).hasPrefix("stopping") && !rig.service.wants(action))
-        if takesEffect { rig.release() } else { rig.end(action, .refused("nobody waits")) }
+        #expect(rig.standing(id).hasPrefix("stopping") && !rig.service.needsInjection(action))
+        if takesEffect { rig.release() } else { rig.end(action, .rejected("nobody waits")) }
         rig.settle()
         #expect(rig.standing(id) == "stopped: first completed, pause stopped, last cancelled")
         #expect(rig.inForce.isEmpty)
     }
 
     @Test(arguments: [
-        (FaultNews.healed, "stopped: first completed, pause stopped, last cancelled", "manually"),
-        (.stuck("no answer"), "failed: first completed, pause failed, last cancelled", "heal f1"),
+        (FISFaultUpdate.healed, "stopped: first completed, pause stopped, last cancelled", "manually"),
+        (.healFailed("no answer"), "failed: first completed, pause failed, last cancelled", "heal f1"),
     ])
-    func faultEndsOtherwise(news: FaultNews, standing: String, reason: String) throws {
-        var (rig, id) = try Self.underWay()
+    func faultEndsOtherwise(news: FISFaultUpdate, standing: String, reason: String) throws {
+        var (rig, id) = try Self.inFlight()
         rig.end(try #require(rig.inForce.first?.action), news)
         rig.pass(seconds: 300)
         #expect(rig.standing(id) == standing)
@@ -81,9 +81,9 @@ import Testing
     }
 
     @Test("one that is stopped and cannot heal has failed") func stuckWhileStopping() throws {
-        var (rig, id) = try Self.underWay()
+        var (rig, id) = try Self.inFlight()
         rig.call("DELETE", "/experiments/\(id)")
-        rig.end(try #require(rig.inForce.first?.action), .stuck("no answer"))
+        rig.end(try #require(rig.inForce.first?.action), .healFailed("no answer"))
         #expect(rig.standing(id) == "failed: first completed, pause failed, last cancelled")
     }
 
@@ -92,9 +92,9 @@ import Testing
         rig.isHeld = true
         let actions: JSONValue = ["a": Sample.pause(), "b": Sample.pause()]
         let id = try rig.start(Sample.template(actions, targets: Sample.tables))
-        rig.end(try #require(rig.held.first?.action), .refused("no"))
+        rig.end(try #require(rig.held.first?.action), .rejected("no"))
         let other = try #require(rig.held.last?.action)
-        rig.service.take(.injected(["id": "f2"]), of: other, at: rig.now)
+        rig.service.handleFaultUpdate(.injected(["id": "f2"]), of: other, at: rig.now)
         #expect(rig.service.advance(to: rig.now, alarms: [:]).contains(.heal(other)))
         rig.end(other, .healed)
         #expect(rig.standing(id) == "failed: a failed, b stopped")
@@ -108,7 +108,7 @@ import Testing
         ] as [(String?, String)]
     )
     func stopCondition(state: String?, standing: String) throws {
-        var (rig, id) = try Self.underWay()
+        var (rig, id) = try Self.inFlight()
         rig.alarms[Rig.alarm] = state
         rig.pass(seconds: 1)
         #expect(rig.standing(id) == standing)
@@ -126,7 +126,7 @@ import Testing
 
     @Test(
         arguments: [
-            ("OK", nil), ("INSUFFICIENT_DATA", nil), ("ALARM", Finding.assertionFailed),
+            ("OK", nil), ("INSUFFICIENT_DATA", nil), ("ALARM", FISEndReason.assertionFailed),
             (nil, "AlarmNotFound"),
         ] as [(String?, String?)]
     )
@@ -158,7 +158,7 @@ import Testing
     }
 
     @Test("the safety lever stops all, and lets none start") func lever() throws {
-        var (rig, id) = try Self.underWay()
+        var (rig, id) = try Self.inFlight()
         let order: JSONValue = ["state": ["status": "engaged", "reason": "a drill"]]
         rig.call("PATCH", "/safetyLevers/default/state", order)
         let late = try rig.start(Self.guarded)
@@ -167,7 +167,7 @@ import Testing
     }
 
     @Test("templates outlive a cluster; what was under way has failed") func restored() throws {
-        var (rig, id) = try Self.underWay()
+        var (rig, id) = try Self.inFlight()
         let templates = rig.call("GET", "/experimentTemplates")
         let saved = try JSONValue(parsing: rig.service.saved.serialized())
         rig.service = FaultInjector(region: "us-east-1", seed: 8, saved: saved, at: rig.now)

@@ -46,7 +46,7 @@ import Testing
         let parameters: JSONValue = [
             "duration": "PT2M", "service": service, "operations": operations, "percentage": "30",
         ]
-        let plan = names.map { ErrorPlan("ThrottlingException", operations: $0, percentage: 30) }
+        let plan = names.map { InjectedErrorPlan("ThrottlingException", operations: $0, percentage: 30) }
         return Case(
             action: Sample.action("fis:inject-api-throttle-error", parameters, on: "Roles"),
             target: Sample.target("iam:role", ["resourceArns": ["arn:aws:iam::1:role/shop"]]),
@@ -62,7 +62,7 @@ import Testing
             action: Sample.action("fis:inject-api-\(word)-error", parameters, on: "Roles"),
             target: Sample.target("iam:role", ["resourceArns": ["arn:aws:iam::1:role/shop"]]),
             breaks: .errors(
-                ErrorPlan(error, operations: ["Query"], percentage: 30),
+                InjectedErrorPlan(error, operations: ["Query"], percentage: 30),
                 in: "us-east-1"
             )
         )
@@ -84,7 +84,7 @@ import Testing
             "PutItem", "GetItem", "UpdateItem", "DeleteItem", "Query", "Scan", "BatchGetItem",
             "BatchWriteItem", "TransactGetItems", "TransactWriteItems",
         ]
-        var plan = ErrorPlan("AccessDeniedException", operations: operations)
+        var plan = InjectedErrorPlan("AccessDeniedException", operations: operations)
         plan.table = table
         return .errors(plan, in: region)
     }

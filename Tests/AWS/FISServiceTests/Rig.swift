@@ -20,7 +20,7 @@ struct Rig {
     static let alarm = "arn:aws:cloudwatch:us-east-1:111122223333:alarm:errors"
 
     static let inventory = {
-        var inventory = Inventory(
+        var inventory = FISTargetInventory(
             region: "us-east-1",
             among: ["us-east-1", "eu-west-1", "ap-northeast-1"],
             zones: ["us-east-1a", "us-east-1b", "us-east-1c"]
@@ -43,10 +43,10 @@ struct Rig {
             region: "us-east-1",
             method: method,
             path: String(parts[0]),
-            query: ServiceCall.Parameter.list(ArraySlice((parts.dropFirst().first ?? "").utf8)),
+            query: ServiceCall.Parameter.parseList(ArraySlice((parts.dropFirst().first ?? "").utf8)),
             body: body.serialized()
         )
-        let reply = self.service.answer(call, at: self.now)
+        let reply = self.service.respond(to: call, at: self.now)
         var json = reply.json ?? .null
         if reply.status != 200 { json["status"] = .integer(reply.status) }
         return json
@@ -69,9 +69,9 @@ struct Rig {
         var order = more
         order["experimentTemplateId"] = try #require(made["experimentTemplate"]?["id"], "\(made)")
         order["clientToken"] = self.token()
-        let answer = self.call("POST", "/experiments", order)
+        let response = self.call("POST", "/experiments", order)
         self.settle()
-        return try #require(answer["experiment"]?["id"]?.string, "\(answer)")
+        return try #require(response["experiment"]?["id"]?.string, "\(response)")
     }
 
     mutating func experiment(_ id: String) -> JSONValue {
@@ -102,9 +102,9 @@ struct Rig {
         }
     }
 
-    mutating func end(_ action: ActionID, _ news: FaultNews) {
+    mutating func end(_ action: ActionID, _ news: FISFaultUpdate) {
         self.inForce.removeAll { $0.action == action }
-        self.service.take(news, of: action, at: self.now)
+        self.service.handleFaultUpdate(news, of: action, at: self.now)
     }
 
     mutating func settle() {
@@ -113,10 +113,10 @@ struct Rig {
             if effects.isEmpty { return }
             for effect in effects {
                 switch effect {
-                case .survey(let id, _): self.service.take(Self.inventory, for: id, at: self.now)
+                case .fetchInventory(let id, _): self.service.resolveTargets(in: Self.inventory, for: id, at: self.now)
                 case .inject(let action, let what, let span): self.held.append((action, what, span))
                 case .heal(let action): self.end(action, .healed)
-                case .tell: break
+                case .logEvent: break
                 }
             }
             if !self.isHeld { self.release() }
@@ -128,7 +128,7 @@ struct Rig {
             self.injected.append((what, self.second - 1_000, span / .seconds(1)))
             self.inForce.append((action, self.second + span / .seconds(1)))
             let fault: JSONValue = ["id": .string("f\(self.injected.count)")]
-            self.service.take(.injected(fault), of: action, at: self.now)
+            self.service.handleFaultUpdate(.injected(fault), of: action, at: self.now)
         }
         self.held = []
     }

@@ -32,7 +32,7 @@ import Testing
         let pattern = "*" + String(repeating: "a", count: 10_000) + "b"
         let trial = try Trial(["Condition": ["StringNotLike": ["k": .string(pattern)]]])
         let decision = trial.decide(FixedContext([("k", [String(repeating: "a", count: 400_000)])]))
-        let text = decision.refusal(of: Trial.alice, Trial.question)
+        let text = decision.rejectionMessage(of: Trial.alice, Trial.query)
         #expect(text?.contains("more than 10000000 steps") == true)
     }
 
@@ -47,8 +47,8 @@ import Testing
         }
         let policy = try Policy(["Statement": .array(statements)], name: "own", kind: .identity)
         let context = Counting()
-        let decision = Evaluation.decide(
-            Trial.question,
+        let decision = PolicyEvaluator.decide(
+            Trial.query,
             for: Trial.alice,
             Permissions(identity: [policy]),
             resourcePolicy: nil,

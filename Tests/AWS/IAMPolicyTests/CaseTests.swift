@@ -17,15 +17,15 @@ import Testing
             session: try one.policies("session")
         )
         let resource = try one.policies("resourcePolicy", kind: .resource).first
-        let decision = Evaluation.decide(
-            one.question,
+        let decision = PolicyEvaluator.decide(
+            one.query,
             for: one.principal,
             permissions,
             resourcePolicy: resource,
             context: one.context
         )
-        let applying = Evaluation.explain(
-            one.question,
+        let applying = PolicyEvaluator.explain(
+            one.query,
             for: one.principal,
             permissions,
             resourcePolicy: resource,

@@ -38,8 +38,8 @@ struct DocumentedCase: CustomTestStringConvertible, Sendable {
         return cases
     }
 
-    var question: Question {
-        Question(
+    var query: PolicyQuery {
+        PolicyQuery(
             action: self.fields["action"]?.string ?? "",
             resource: self.fields["resource"]?.string ?? "",
             resourceAccount: Self.account

@@ -87,7 +87,7 @@ import Testing
     }
 
     private static func expect(_ document: JSONValue, _ kind: Policy.Kind, begins: String) {
-        let fault = #expect(throws: PolicyFault.self) { try Policy(document, name: "", kind: kind) }
+        let fault = #expect(throws: PolicyError.self) { try Policy(document, name: "", kind: kind) }
         #expect(fault?.message.hasPrefix(begins) == true)
     }
 }

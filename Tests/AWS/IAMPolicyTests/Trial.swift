@@ -4,7 +4,7 @@ import JSON
 /// Alice asks for an item, under one policy of hers.
 struct Trial {
     static let alice = Principal.user("alice", account: "111122223333")
-    static let question = Question(
+    static let query = PolicyQuery(
         action: "dynamodb:GetItem",
         resource: "arn:aws:dynamodb:us-west-2:111122223333:table/T",
         resourceAccount: "111122223333"
@@ -14,15 +14,15 @@ struct Trial {
     let policy: Policy
 
     /// Each statement allows everything, but for what it says itself.
-    init(_ statements: JSONValue...) throws(PolicyFault) {
+    init(_ statements: JSONValue...) throws(PolicyError) {
         let whole = JSONValue.array(statements.map { $0.adding(Self.allowAll) })
         let document: JSONValue = ["Version": "2012-10-17", "Statement": whole]
         self.policy = try Policy(document, name: "own", kind: .identity)
     }
 
-    func decide(_ context: some RequestContext) -> Decision {
-        Evaluation.decide(
-            Self.question,
+    func decide(_ context: some RequestContext) -> PolicyDecision {
+        PolicyEvaluator.decide(
+            Self.query,
             for: Self.alice,
             Permissions(identity: [self.policy]),
             resourcePolicy: nil,
@@ -31,8 +31,8 @@ struct Trial {
     }
 
     func reasons(_ context: some RequestContext) -> [String] {
-        Evaluation.explain(
-            Self.question,
+        PolicyEvaluator.explain(
+            Self.query,
             for: Self.alice,
             Permissions(identity: [self.policy]),
             resourcePolicy: nil,

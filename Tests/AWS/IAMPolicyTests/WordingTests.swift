@@ -14,18 +14,18 @@ import Testing
         }
     }
 
-    @Test("a refusal reads as the service's") func refusals() throws {
-        func refusal(_ statement: JSONValue) throws -> String? {
-            try Trial(statement).decide(Unasked()).refusal(of: Trial.alice, Trial.question)
+    @Test("a refusal reads as the service's") func rejections() throws {
+        func rejection(_ statement: JSONValue) throws -> String? {
+            try Trial(statement).decide(Unasked()).rejectionMessage(of: Trial.alice, Trial.query)
         }
         let head =
             "User: arn:aws:iam::111122223333:user/alice is not authorized to perform: "
-            + "dynamodb:GetItem on resource: \(Trial.question.resource) "
+            + "dynamodb:GetItem on resource: \(Trial.query.resource) "
         let denied = head + "with an explicit deny in an identity-based policy"
         let lacking = head + "because no identity-based policy allows the dynamodb:GetItem action"
-        #expect(try refusal([:]) == nil)
-        #expect(try refusal(["Effect": "Deny"]) == denied)
-        #expect(try refusal(["Action": "s3:*"]) == lacking)
+        #expect(try rejection([:]) == nil)
+        #expect(try rejection(["Effect": "Deny"]) == denied)
+        #expect(try rejection(["Action": "s3:*"]) == lacking)
     }
 
     @Test("each statement says why it does not apply") func reasons() throws {
@@ -33,7 +33,7 @@ import Testing
         let trial = try Trial(["Action": "dynamodb:Scan"], elsewhere, Self.ownKeys)
         let expected = [
             "its actions do not include dynamodb:GetItem",
-            "its resources [arn:aws:s3:::alice] do not include \(Trial.question.resource)",
+            "its resources [arn:aws:s3:::alice] do not include \(Trial.query.resource)",
             "ForAllValues:StringEquals dynamodb:LeadingKeys fails: "
                 + "the request has [bob], the policy [alice]",
         ]
@@ -42,7 +42,7 @@ import Testing
 
     @Test("the context is not asked for a statement that cannot matter") func asksLittle() throws {
         let trial = try Trial(Self.ownKeys.adding(["Action": "s3:*"]), ["Sid": "All"], Self.ownKeys)
-        let grant = Decision.Reference(type: .identity, policy: "own", index: 1, sid: "All")
+        let grant = PolicyDecision.StatementLocation(type: .identity, policy: "own", index: 1, sid: "All")
         #expect(trial.decide(Unasked()).outcome == .allowed(by: grant))
     }
 

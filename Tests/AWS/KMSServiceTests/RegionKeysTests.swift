@@ -8,17 +8,17 @@ private struct Bench {
     var keys = RegionKeys(region: "us-east-1")
     var now = WallTime(seconds: 1_000_000)
 
-    var book: KeyBook { KeyBook([self.keys]) }
+    var book: KMSKeyStates { KMSKeyStates([self.keys]) }
 
     mutating func pass(days: UInt64) { self.now.nanoseconds += .seconds(days * 86_400) }
 
     @discardableResult
     mutating func ask(_ operation: String, _ input: JSONValue) throws -> JSONValue {
-        try self.keys.answer(operation, input, .real, at: self.now)
+        try self.keys.handleRequest(operation, input, .real, at: self.now)
     }
 
     /// The code of a refusal, which must have changed nothing.
-    mutating func refusal(_ operation: String, _ input: JSONValue) -> String? {
+    mutating func rejection(_ operation: String, _ input: JSONValue) -> String? {
         let before = self.keys
         do {
             try self.ask(operation, input)
@@ -41,15 +41,15 @@ private struct Bench {
         try bench.ask("DisableKey", named)
         bench.pass(days: 6)
         try bench.ask("ScheduleKeyDeletion", named)
-        #expect(bench.refusal("EnableKey", named) == "KMSInvalidStateException")
+        #expect(bench.rejection("EnableKey", named) == "KMSInvalidStateException")
         try bench.ask("CancelKeyDeletion", named)
-        #expect(bench.book.lasting(key) == KeyLoss(.disabled, since: since))
-        #expect(bench.keys.overdue(.real, at: bench.now).isEmpty)
+        #expect(bench.book.activeLoss(of: key) == KeyLoss(.disabled, since: since))
+        #expect(bench.keys.keysDueForArchival(.real, at: bench.now).isEmpty)
         bench.pass(days: 1)
-        #expect(bench.keys.overdue(.real, at: bench.now) == [key: since])
+        #expect(bench.keys.keysDueForArchival(.real, at: bench.now) == [key: since])
         try bench.ask("EnableKey", named)
-        #expect(bench.book.lasting(key) == nil)
-        #expect(bench.keys.overdue(.real, at: bench.now).isEmpty)
+        #expect(bench.book.activeLoss(of: key) == nil)
+        #expect(bench.keys.keysDueForArchival(.real, at: bench.now).isEmpty)
     }
 
     @Test("a deleted key loses its aliases, and stays in the book") func deletion() throws {
@@ -59,23 +59,23 @@ private struct Bench {
         try bench.ask("ScheduleKeyDeletion", ["KeyId": .string(key), "PendingWindowInDays": 7])
         bench.pass(days: 7)
         #expect(bench.keys.advance(to: bench.now) == [key])
-        #expect(bench.refusal("DescribeKey", ["KeyId": .string(key)]) == "NotFoundException")
+        #expect(bench.rejection("DescribeKey", ["KeyId": .string(key)]) == "NotFoundException")
         #expect(bench.book.aliases.isEmpty)
-        #expect(bench.book.lasting(key)?.cause == .deleted)
+        #expect(bench.book.activeLoss(of: key)?.cause == .deleted)
     }
 
-    @Test("what is over a limit, or not there, changes nothing") func refusals() throws {
+    @Test("what is over a limit, or not there, changes nothing") func rejections() throws {
         var bench = Bench()
         let key = JSONValue.string(try bench.newKey())
-        for number in 0...KeyQuotas.aliasesPerKey {
+        for number in 0...KMSQuotas.aliasesPerKey {
             let alias: JSONValue = ["AliasName": .string("alias/\(number)"), "TargetKeyId": key]
-            let expected = number < KeyQuotas.aliasesPerKey ? nil : "LimitExceededException"
-            #expect(bench.refusal("CreateAlias", alias) == expected)
+            let expected = number < KMSQuotas.aliasesPerKey ? nil : "LimitExceededException"
+            #expect(bench.rejection("CreateAlias", alias) == expected)
         }
         let unsupported = "UnsupportedOperationException"
-        #expect(bench.refusal("CreateKey", ["KeySpec": "RSA_2048"]) == unsupported)
-        #expect(bench.refusal("CreateGrant", ["KeyId": key]) == unsupported)
-        #expect(bench.refusal("DisableKey", ["KeyId": "alias/0"]) == "InvalidArnException")
+        #expect(bench.rejection("CreateKey", ["KeySpec": "RSA_2048"]) == unsupported)
+        #expect(bench.rejection("CreateGrant", ["KeyId": key]) == unsupported)
+        #expect(bench.rejection("DisableKey", ["KeyId": "alias/0"]) == "InvalidArnException")
     }
 
     private static func policy(_ action: String, principal: String = #""Principal":"*","#)
@@ -111,14 +111,14 @@ private struct Bench {
             Self.policy("kms:*", principal: ""),
         ]
         for policy in malformed {
-            let code = bench.refusal("PutKeyPolicy", key.adding(["Policy": policy]))
+            let code = bench.rejection("PutKeyPolicy", key.adding(["Policy": policy]))
             #expect(code == "MalformedPolicyDocumentException", "\(policy)")
         }
-        #expect(bench.refusal("PutKeyPolicy", key) == "ValidationException")
+        #expect(bench.rejection("PutKeyPolicy", key) == "ValidationException")
         let named = valid.adding(["PolicyName": "other"])
-        #expect(bench.refusal("PutKeyPolicy", named) == "NotFoundException")
+        #expect(bench.rejection("PutKeyPolicy", named) == "NotFoundException")
         let large: JSONValue = ["Policy": Self.policy(String(repeating: "*", count: 32_700))]
-        let codes = (0...16).map { _ in bench.refusal("CreateKey", large) }
+        let codes = (0...16).map { _ in bench.rejection("CreateKey", large) }
         #expect(codes == Array(repeating: nil, count: 16) + ["LimitExceededException"])
     }
 
@@ -129,7 +129,7 @@ private struct Bench {
         try bench.ask("TagResource", ["KeyId": key, "Tags": [["TagKey": "a", "TagValue": ""]]])
         try bench.ask("EnableKeyRotation", ["KeyId": key])
         try bench.ask("ScheduleKeyDeletion", ["KeyId": key])
-        bench.keys.archivals = [Archival(table: "t", tableID: "1", beganAt: bench.now)]
+        bench.keys.archivals = [TableArchival(table: "t", tableID: "1", beganAt: bench.now)]
         #expect(RegionKeys.all(saved: RegionKeys.saved([bench.keys])) == [bench.keys])
     }
 }

@@ -11,18 +11,18 @@ import Testing
         reads: Double = 0,
         writes: Double = 0,
         peak: Double = 1,
-        _ change: (inout Resource) -> Void = { _ in }
-    ) -> Observation.Use {
-        var resource = Resource(.init(table: "t", region: region, index: index))
+        _ change: (inout BilledResource) -> Void = { _ in }
+    ) -> UsageObservation.ResourceUsage {
+        var resource = BilledResource(.init(table: "t", region: region, index: index))
         resource.size = .init(bytes: 0, items: 0)
         change(&resource)
         let rate = Throughput(reads: reads, writes: writes)
-        return Observation.Use(resource, Traffic(rate * 100), peak: rate * peak)
+        return UsageObservation.ResourceUsage(resource, Traffic(rate * 100), peak: rate * peak)
     }
 
-    static func bill(_ uses: Observation.Use..., standsFor: Double = 1) -> Bill {
-        var observation = Observation(seconds: 100, peakSeconds: 10, uses)
-        observation.standsFor = standsFor
+    static func bill(_ uses: UsageObservation.ResourceUsage..., standsFor: Double = 1) -> Bill {
+        var observation = UsageObservation(seconds: 100, peakSeconds: 10, uses)
+        observation.scaleFactor = standsFor
         return Bill(observation, .builtIn)
     }
 
@@ -30,7 +30,7 @@ import Testing
         value.map { abs($0 - expected) <= 1e-4 * max(1, expected) } ?? false
     }
 
-    static let totals: [(Observation.Use, Double)] = [
+    static let totals: [(UsageObservation.ResourceUsage, Double)] = [
         (use(), 0),
         (use(reads: 100), 32.85),
         (use(writes: 100), 164.25),
@@ -47,9 +47,9 @@ import Testing
         ),
     ]
 
-    @Test(arguments: totals) func total(use: Observation.Use, dollars: Double) {
+    @Test(arguments: totals) func total(use: UsageObservation.ResourceUsage, dollars: Double) {
         let total = Self.bill(use).total
-        #expect(Self.isNear(total.dollars, dollars) && total.isWhole && !total.isUnchecked)
+        #expect(Self.isNear(total.dollars, dollars) && total.isComplete && !total.isUnchecked)
     }
 
     @Test func aGlobalTablePaysInEachRegionAndItsIndexesPlainly() {
@@ -111,24 +111,24 @@ import Testing
     }
 
     @Test func infrequentAccessPaysFromSomeSize() {
-        let from = Self.bill(Self.use(writes: 100)).tables[0].infrequentAccessFrom
+        let from = Self.bill(Self.use(writes: 100)).tables[0].infrequentAccessBreakEven
         #expect(Self.isNear(from, (204.984 - 164.25) / 0.15))
     }
 
     @Test func whatIsNotKnownIsNotZero() {
         let bill = Self.bill(Self.use(writes: 100), Self.use("moon-1", writes: 1))
         #expect(bill.total.unpriced == ["moon-1"] && Self.isNear(bill.total.dollars, 164.25))
-        #expect(bill.tables[0].breakEvens.isEmpty && bill.tables[0].infrequentAccessFrom == nil)
+        #expect(bill.tables[0].breakEvens.isEmpty && bill.tables[0].infrequentAccessBreakEven == nil)
         #expect(bill.json["total"]?["dollars"] == .null)
-        #expect(!Self.bill(Self.use { $0.size = nil }).total.isWhole)
+        #expect(!Self.bill(Self.use { $0.size = nil }).total.isComplete)
     }
 
     @Test func ofNoTimeOnlyWhatIsProvisionedIsKnown() {
         let set = Self.use("us-east-2") { $0.provisioned = Throughput(reads: 100, writes: 100) }
-        let bill = Bill(Observation(seconds: 0, peakSeconds: 0, [Self.use(), set]), .builtIn)
+        let bill = Bill(UsageObservation(seconds: 0, peakSeconds: 0, [Self.use(), set]), .builtIn)
         let (onDemand, provisioned) = (bill.tables[0].lines[0], bill.tables[1].lines[0])
-        #expect(!onDemand.reads.isWhole && !onDemand.writes.isWhole && onDemand.average == nil)
-        #expect(provisioned.writes.isWhole && Self.isNear(bill.total.dollars, 56.94))
+        #expect(!onDemand.reads.isComplete && !onDemand.writes.isComplete && onDemand.average == nil)
+        #expect(provisioned.writes.isComplete && Self.isNear(bill.total.dollars, 56.94))
         #expect(bill.json["total"]?["dollars"] == .null)
         #expect(bill.tables.allSatisfy { $0.breakEvens.isEmpty })
     }
@@ -140,7 +140,7 @@ import Testing
         use.traffic.streamReads = 2e17
         var observation = Self.bill(use, Self.use { $0.size = nil }, standsFor: 100).observation
         observation.gaps = ["a node ended"]
-        #expect(Observation(try JSONValue(parsing: observation.json.serialized())) == observation)
-        #expect(Observation(["seconds": -1]) == nil)
+        #expect(UsageObservation(try JSONValue(parsing: observation.json.serialized())) == observation)
+        #expect(UsageObservation(["seconds": -1]) == nil)
     }
 }

@@ -4,10 +4,10 @@ import Testing
 
 /// Three nodes cost 3 × 730 × $0.04 = $87.60 a month, a read unit a second $0.3285.
 @Suite("What a cache saves") struct CacheBillTests {
-    private static func observation(cached: Double, region: String = "us-east-1") -> Observation {
+    private static func observation(cached: Double, region: String = "us-east-1") -> UsageObservation {
         var use = BillTests.use(region, reads: 100)
         use.traffic.cachedReads = cached * 100
-        var observation = Observation(seconds: 100, peakSeconds: 10, [use])
+        var observation = UsageObservation(seconds: 100, peakSeconds: 10, [use])
         observation.caches = [.init(region: region, nodes: 3)]
         return observation
     }
@@ -16,8 +16,8 @@ import Testing
         let bill = Bill(Self.observation(cached: 900), .builtIn)
         let cache = try #require(bill.caches.first)
         #expect(!cache.isAssumed && BillTests.isNear(cache.saved.dollars, 295.65))
-        #expect(BillTests.isNear(cache.paysFrom, 266.667))
-        #expect(BillTests.isNear(cache.paysFromShare, 0.26667))
+        #expect(BillTests.isNear(cache.breakEvenRate, 266.667))
+        #expect(BillTests.isNear(cache.breakEvenHitRatio, 0.26667))
         #expect(BillTests.isNear(bill.total.dollars, 32.85 + 87.6))
     }
 
@@ -33,11 +33,11 @@ import Testing
     @Test func withoutAPriceThereIsNoBreakEven() throws {
         let bill = Bill(Self.observation(cached: 900, region: "moon-north-1"), .builtIn)
         let cache = try #require(bill.caches.first)
-        #expect(cache.paysFrom == nil && !cache.cost.isWhole && !cache.saved.isWhole)
+        #expect(cache.breakEvenRate == nil && !cache.cost.isComplete && !cache.saved.isComplete)
     }
 
     @Test func aRunKeepsThem() {
         let observation = Self.observation(cached: 900)
-        #expect(Observation(observation.json) == observation)
+        #expect(UsageObservation(observation.json) == observation)
     }
 }

@@ -8,8 +8,8 @@ import Testing
 
     @Test func aFileGoesOverTheBuiltInPrices() throws {
         let file = self.own(#"{"STANDARD": {"millionWrites": 2, "gigabyteMonth": "~3"}}"#)
-        let list = try PriceList(file: file).over(.builtIn)
-        func price(_ charge: Charge) -> Amount { list.cost(of: 1, charge, in: "us-east-1") }
+        let list = try PriceList(file: file).overriding(.builtIn)
+        func price(_ charge: Charge) -> CostAmount { list.cost(of: 1, charge, in: "us-east-1") }
         #expect(price(.writes).dollars == 2 && price(.replicatedWrites).dollars == 2)
         #expect(price(.storage).dollars == 3 && price(.storage).isUnchecked)
         #expect(price(.reads).dollars == 0.125)

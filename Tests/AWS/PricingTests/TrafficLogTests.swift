@@ -2,7 +2,7 @@ import Pricing
 import Testing
 
 @Suite("Traffic over time") struct TrafficLogTests {
-    static let table = Resource(.init(table: "t", region: "r"))
+    static let table = BilledResource(.init(table: "t", region: "r"))
 
     /// Rounds of somewhat more than a second, as a busy machine has them.
     private func log(until end: Double, samplesMax: Int = 100_000, _ rate: (Double) -> Double)

@@ -33,8 +33,8 @@ import Testing
         return Example(testDescription: "chunks", text: lines.joined(separator: "\r\n"))
     }
 
-    private func fault(_ example: Example) throws -> SignatureFault.Kind? {
-        let secret = Secret("wJalrXUtnFEMI/K7MDENG/bPxRfiCYEXAMPLEKEY")
+    private func fault(_ example: Example) throws -> SignatureError.Kind? {
+        let secret = SigningSecret("wJalrXUtnFEMI/K7MDENG/bPxRfiCYEXAMPLEKEY")
         let door = Door(key: "AKIAIOSFODNN7EXAMPLE", secret: secret, service: "s3")
         return try door.fault(example, after: 1_369_353_600 - 1_440_938_160)?.kind
     }
@@ -43,7 +43,7 @@ import Testing
         #expect(try self.fault(self.example()) == nil)
         let sent = try #require(Parsed(Array(self.example().text.utf8)))
         let body = try #require(ChunkedBody(sent.request, sent.bytes))
-        let joined = try #require(Parsed(body.joined(sent.request, sent.bytes)))
+        let joined = try #require(Parsed(body.dechunkedRequest(sent.request, sent.bytes)))
         #expect(joined.request.contentEncoding.isEmpty)
         #expect(Array(joined.bytes[joined.request.body]) == [UInt8](repeating: 0x61, count: 66_560))
     }

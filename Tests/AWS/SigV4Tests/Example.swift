@@ -88,7 +88,7 @@ struct Example: Sendable, CustomTestStringConvertible {
         let length = self.value(after: "Credential=LONG").flatMap { Int($0.prefix { $0 != "/" }) }
         return Door(
             key: length.map { "LONG\($0)" } ?? "AKIDEXAMPLE",
-            secret: Secret(
+            secret: SigningSecret(
                 length.map { String(repeating: "s", count: $0) } ?? Door.secret,
                 token: token
             ),
@@ -97,7 +97,7 @@ struct Example: Sendable, CustomTestStringConvertible {
     }
 
     /// At its own door, some seconds after it was signed.
-    func fault(after seconds: Int = 0) throws -> SignatureFault? {
+    func fault(after seconds: Int = 0) throws -> SignatureError? {
         try self.door.fault(self, after: seconds)
     }
 }
@@ -123,12 +123,12 @@ final class Door {
     var region: String? = "us-east-1"
     var clockDifference = Nanoseconds.seconds(900)
     private let key: String
-    private let secret: Secret
+    private let secret: SigningSecret
     private let service: String
-    private var verifier = Verifier()
+    private var verifier = SignatureVerifier()
     private var headers = HeaderLines()
 
-    init(key: String = "AKIDEXAMPLE", secret: Secret, service: String = "dynamodb") {
+    init(key: String = "AKIDEXAMPLE", secret: SigningSecret, service: String = "dynamodb") {
         self.key = key
         self.secret = secret
         self.service = service
@@ -139,20 +139,20 @@ final class Door {
         WallTime(seconds: UInt64(1_440_938_160 + seconds))
     }
 
-    func fault(_ example: Example, after seconds: Int = 0) throws -> SignatureFault? {
+    func fault(_ example: Example, after seconds: Int = 0) throws -> SignatureError? {
         self.fault(try #require(Parsed(Array(example.text.utf8))), after: seconds)
     }
 
-    func fault(_ parsed: Parsed, after seconds: Int = 0) -> SignatureFault? {
+    func fault(_ parsed: Parsed, after seconds: Int = 0) -> SignatureError? {
         let (request, bytes, now) = (parsed.request, parsed.bytes, Self.time(seconds))
-        let terms = SignatureTerms(
+        let terms = SignatureRequirements(
             region: self.region,
             service: self.service,
-            clockDifference: self.clockDifference
+            maxClockSkew: self.clockDifference
         )
         self.headers.read(request, bytes)
-        do throws(SignatureFault) {
-            let claim = try Claim(request, bytes, self.headers)
+        do throws(SignatureError) {
+            let claim = try SignatureClaim(request, bytes, self.headers)
             try claim.check(terms, now: now)
             guard claim.keyID == self.key else { return .unknownKey }
             try self.verifier.verify(

@@ -16,7 +16,7 @@ import Testing
         var due: [(sentAt: Instant, at: Instant)] = []
         for number in 0..<frames {
             let sentAt = Instant(nanoseconds: .seconds(1) + UInt64(number) * gap)
-            if let at = link.delivery(sentAt: sentAt, size: size) { due.append((sentAt, at)) }
+            if let at = link.deliveryTime(sentAt: sentAt, size: size) { due.append((sentAt, at)) }
         }
         var meter = BurstMeter()
         var lookedAt = Instant.zero

@@ -52,7 +52,7 @@ import Testing
     @Test("levels are, key by key, the highest that was raised there", arguments: 1...20)
     func levels(seed: Int) {
         var random = SplitMix64(seed: UInt64(seed))
-        var (levels, others) = (KeyLevels(), KeyLevels())
+        var (levels, others) = (KeyRangeProgress(), KeyRangeProgress())
         var model = Self.keys.map { _ in UInt64(0) }
         for step in 0..<12 {
             let (range, level) = (Self.range(&random), random.below(6))
@@ -65,7 +65,7 @@ import Testing
             for place in model.indices where range.contains(Self.keys[place]) {
                 model[place] = max(model[place], level)
             }
-            #expect(Self.keys.map(levels.level) == model && levels.highest == model.max())
+            #expect(Self.keys.map(levels.progress) == model && levels.highest == model.max())
             let asked = Self.range(&random)
             let inside = model.indices.filter { asked.contains(Self.keys[$0]) }
             #expect(levels.lowest(in: asked) == inside.map { model[$0] }.min())

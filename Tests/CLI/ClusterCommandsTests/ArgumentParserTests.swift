@@ -29,7 +29,7 @@ private func warnings(_ line: String) throws -> [String] {
     return found
 }
 
-private func refusal(_ line: String) -> UsageError? {
+private func rejection(_ line: String) -> UsageError? {
     do throws(UsageError) {
         _ = try parser.parse(line.split(separator: " ").map(String.init))
         return nil
@@ -76,7 +76,7 @@ private func refusal(_ line: String) -> UsageError? {
         ]
     )
     func suggestions(line: String, hint: String) throws {
-        let error = try #require(refusal(line))
+        let error = try #require(rejection(line))
         #expect((error.message + error.hint).contains(hint))
     }
 
@@ -93,13 +93,13 @@ private func refusal(_ line: String) -> UsageError? {
         ]
     )
     func tasks(line: String, hint: String) throws {
-        #expect(try #require(refusal(line)).hint.contains(hint))
+        #expect(try #require(rejection(line)).hint.contains(hint))
     }
 
     @Test("every fault that is typed as a command gets its full name")
     func faultsAsCommands() throws {
         for spec in CommandCatalog.all where spec.path[0] == "fault" {
-            #expect(try #require(refusal(spec.verb + " a b")).hint.contains(spec.name))
+            #expect(try #require(rejection(spec.verb + " a b")).hint.contains(spec.name))
         }
     }
 
@@ -135,7 +135,7 @@ private func refusal(_ line: String) -> UsageError? {
             "lag --window --json",
         ]
     )
-    func counts(line: String) { #expect(refusal(line) != nil) }
+    func counts(line: String) { #expect(rejection(line) != nil) }
 
     @Test(
         "help is asked for in three ways",
@@ -173,10 +173,10 @@ private func refusal(_ line: String) -> UsageError? {
     @Test("what only other commands write is not in help, and is not suggested")
     func internalOptions() throws {
         let help = HelpText(commands: CommandCatalog.all, style: .plain)
-        let text = try help.text(for: ["up"], isWhole: true)
+        let text = try help.text(for: ["up"], isFull: true)
         #expect(text.contains("--detach ") && !text.contains("--detached"))
         #expect(try parsed("up --detached").has("--detached"))
-        #expect(refusal("up --detachd")?.hint.contains("\"--detach\"") == true)
+        #expect(rejection("up --detachd")?.hint.contains("\"--detach\"") == true)
     }
 
     @Test(
@@ -192,15 +192,15 @@ private func refusal(_ line: String) -> UsageError? {
         ]
     )
     func completion(line: String, offered: String) {
-        let completion = Completion(commands: CommandCatalog.all) { name, _ in [name] }
+        let completion = ShellCompletion(commands: CommandCatalog.all) { name, _ in [name] }
         let words = line.split(separator: " ", omittingEmptySubsequences: false).map(String.init)
         #expect(completion.candidates(for: words).map(\.word).joined(separator: " ") == offered)
     }
 
     @Test("commands that are named mean the cluster that was chosen")
     func choice() throws {
-        #expect(try parsed("faults").choice.isEmpty)
-        let view = FaultView(.plain, choice: try parsed("faults --cluster mine").choice)
+        #expect(try parsed("faults").clusterOption.isEmpty)
+        let view = FaultView(.plain, clusterOption: try parsed("faults --cluster mine").clusterOption)
         #expect(
             view.injected(.init { $0.id = "f1" }).hasSuffix(
                 "heal it: atoll heal f1 --cluster mine\n"

@@ -59,7 +59,7 @@ import Topology
             ($0.ageMs, $0.remainingMs) = (3_000, 30_000)
         }
         func row() -> String? {
-            let lines = FaultView(.plain, choice: "").list([fault]).split(separator: "\n")
+            let lines = FaultView(.plain, clusterOption: "").list([fault]).split(separator: "\n")
             return lines.dropFirst().first.map { String($0) }
         }
         #expect(row() == "f1  slow a ⇄ b +12s  3.0 s    30.0 s  being measured")
@@ -85,7 +85,7 @@ import Topology
     func late(end: FaultStatus.End?, text: String) {
         let fault = FaultStatus { ($0.id, $0.title, $0.endedBefore) = ("f1", "kill a", end) }
         let report = HealReport { $0.healed = [fault] }
-        #expect(FaultView(.plain, choice: "").healed(report, isAll: false) == text)
+        #expect(FaultView(.plain, clusterOption: "").healed(report, isAll: false) == text)
     }
 }
 
@@ -109,8 +109,8 @@ import Topology
         return ComparisonView(
             report,
             style: .plain,
-            asked: " notes",
-            choice: " --cluster c"
+            arguments: " notes",
+            clusterOption: " --cluster c"
         ).text
     }
 
@@ -182,6 +182,6 @@ import Topology
         #expect(state.command("down") == "cd /tmp/tour && atoll down")
         state.directory = "/data/clusters/c"
         #expect(state.command("down") == "ATOLL_DIR=/data/clusters atoll down")
-        #expect(Neighbours.cluster(of: getpid()) == nil)
+        #expect(LocalClusterDiscovery.cluster(of: getpid()) == nil)
     }
 }

@@ -36,8 +36,8 @@ import UserText
     @Test("a cell stays on its line, and its column stays aligned")
     func cells() {
         var table = ReportTable()
-        table.row([.plain("a\nb"), .plain("1")])
-        table.row([.bad("c"), .plain("2")])
+        table.addRow([.plain("a\nb"), .plain("1")])
+        table.addRow([.bad("c"), .plain("2")])
         #expect(table.rendered(.plain) == "a\\u{a}b  1\nc        2\n")
     }
 

@@ -15,16 +15,16 @@ import Testing
         let place = Self.place("lock")
         defer { try? Files.remove(place) }
         let directory = ClusterDirectory(path: place + "/c")
-        let lock = try DirectoryLock.take(directory) { "" }
+        let lock = try DirectoryLock.acquire(directory) { "" }
         #expect(directory.isStarting)
         let error = try #require(throws: ClusterError.self) {
-            try DirectoryLock.take(directory) { "atoll up mine.yaml --cluster c-2" }
+            try DirectoryLock.acquire(directory) { "atoll up mine.yaml --cluster c-2" }
         }
         #expect(error.message.contains("is already starting"), "\(error)")
         #expect(error.hint.hasSuffix("second cluster: atoll up mine.yaml --cluster c-2"))
         lock.release()
         #expect(!directory.isStarting && !Files.exists(place))
-        try DirectoryLock.take(directory) { "" }.release()
+        try DirectoryLock.acquire(directory) { "" }.release()
     }
 
     @Test("a detached supervisor holds on to it until it ends")
@@ -32,7 +32,7 @@ import Testing
         let place = Self.place("shared-lock")
         defer { try? Files.remove(place) }
         let directory = ClusterDirectory(path: place + "/c")
-        let lock = try DirectoryLock.take(directory) { "" }
+        let lock = try DirectoryLock.acquire(directory) { "" }
         try Files.write([1], to: directory.supervisorLog)
         let loop = try EventLoop()
         // Reads until its standard input ends.
@@ -56,43 +56,43 @@ import Testing
             "gatewayPort": 2, "regions": [], "nodes": [],
         ]
         let state = try #require(ClusterState(json: json))
-        #expect(state.standstill == nil)
+        #expect(state.suspendedError == nil)
         try child.kill(SIGSTOP)
         #expect(loop.run { ProcessTable.isStopped(child.pid) })
-        #expect(state.standstill?.hint == "Resume it: kill -CONT \(child.pid)")
+        #expect(state.suspendedError?.hint == "Resume it: kill -CONT \(child.pid)")
         try child.kill(SIGKILL)
         loop.run()
-        #expect(state.standstill == nil)
+        #expect(state.suspendedError == nil)
     }
 }
 
 @Suite("Ports that are not free", .serialized) struct PortCheckTests {
     @Test("who is just going is waited for, and nobody else")
     func ports() throws {
-        let (found, questions) = try MainLoop.run { loop -> ([[PortCheck.Taken]], Int) in
-            var questions = 0
+        let (found, queries) = try MainLoop.run { loop -> ([[PortCheck.Conflict]], Int) in
+            var queries = 0
             guard let listener = try? loop.listen(port: 0, onAccept: { $0.abort() }) else {
                 return ([], 0)
             }
             let ports = [(port: listener.port, purpose: "the gateway")]
             let stays = await PortCheck(on: loop) { port in
-                questions += 1
-                return PortCheck.isLeft(port)
-            }.taken(ports)
+                queries += 1
+                return PortCheck.isHolderOrphaned(port)
+            }.conflicts(ports)
             loop.timer(afterNanoseconds: 200_000_000) { listener.close() }
-            let goes = await PortCheck(on: loop, isGoing: { _ in true }).taken(ports)
-            return ([stays, goes], questions)
+            let goes = await PortCheck(on: loop, isHolderExiting: { _ in true }).conflicts(ports)
+            return ([stays, goes], queries)
         }
         try #require(found.count == 2)
         // Asked again is waited for.
-        #expect(questions <= 1)
+        #expect(queries <= 1)
         #expect(found[0].first?.text.contains("the gateway: port ") == true)
         #expect(found[0].first?.text.contains("is in use by process \(getpid())") == true)
         #expect(found[1].isEmpty)
     }
 
     @Test("of whom nothing can be found any more, it is going")
-    func gone() { #expect(PortCheck.isLeft(1)) }
+    func gone() { #expect(PortCheck.isHolderOrphaned(1)) }
 }
 
 @Suite("Why a process ended") struct LastLineTests {
@@ -125,10 +125,10 @@ import Testing
                 == "atoll up './my own.yaml' --detach --fresh --port-offset 1500"
         )
         #expect(
-            start.line(without: StartCommand.aboutData, adding: [("--fresh-region", "us-east-1")])
+            start.line(without: StartCommand.dataResetOptions, adding: [("--fresh-region", "us-east-1")])
                 == "atoll up './my own.yaml' --detach --port-offset 500 --fresh-region us-east-1"
         )
-        #expect(try self.start().beginningAnew == "atoll up --fresh")
+        #expect(try self.start().freshStartLine == "atoll up --fresh")
     }
 
     @Test("a recording that is there is not named again")
@@ -144,7 +144,7 @@ import Testing
 
     @Test("the process in the background is asked for the same, and names what was asked")
     func detached() throws {
-        let words = try self.start("--detach", "--die-with-parent", "--cluster=c").detachedWords
+        let words = try self.start("--detach", "--die-with-parent", "--cluster=c").detachedArguments
         #expect(words == ["up", "--cluster", "c", "--detached"])
         let start = try self.start("--cluster", "c", "--detached")
         #expect(start.isDetached && start.line() == "atoll up --cluster c --detach")

@@ -50,13 +50,13 @@ import Testing
     func cutOff() throws {
         var state = try #require(ClusterState(json: self.json))
         state.phase = .ready
-        #expect(!state.wasCutOff, "nobody knows")
-        state.boot = ProcessTable.boot
-        #expect(!state.wasCutOff)
+        #expect(!state.wasInterruptedByReboot, "nobody knows")
+        state.boot = ProcessTable.bootID
+        #expect(!state.wasInterruptedByReboot)
         state.boot = "another"
-        #expect(state.wasCutOff)
+        #expect(state.wasInterruptedByReboot)
         state.phase = .stopped
-        #expect(!state.wasCutOff)
+        #expect(!state.wasInterruptedByReboot)
     }
 
     @Test("a file without its essentials is nothing")
@@ -97,20 +97,20 @@ import Testing
     func recordings() throws {
         let recording = Recording("/tmp/atoll-recording-\(getpid())/monday")
         defer { try? Files.remove(Files.directory(of: recording.folder)) }
-        try recording.checkIsFree()
+        try recording.checkIsEmpty()
         try Files.createDirectory(recording.folder)
         // All that is there after a start that failed.
         try Files.write(Array("{\"type\":\"history\",}\n".utf8), to: recording.clients)
-        try recording.checkIsFree()
-        for name in [recording.clients, recording.part(of: "us-east-1-a")] {
+        try recording.checkIsEmpty()
+        for name in [recording.clients, recording.partPath(of: "us-east-1-a")] {
             try Files.write([1], to: name)
-            let error = try #require(throws: ClusterError.self) { try recording.checkIsFree() }
+            let error = try #require(throws: ClusterError.self) { try recording.checkIsEmpty() }
             #expect(error.message.hasPrefix(name) && error.hint.contains("rm "))
             try Files.remove(name)
         }
         try Files.write([1], to: recording.folder + "/letter.txt")
         for other in [recording, Recording(recording.folder + "/letter.txt")] {
-            let error = try #require(throws: ClusterError.self) { try other.checkIsFree() }
+            let error = try #require(throws: ClusterError.self) { try other.checkIsEmpty() }
             #expect(error.hint == "Choose another folder: --record FOLDER")
         }
     }
@@ -121,7 +121,7 @@ import Testing
         defer { try? Files.remove(recording.folder) }
         #expect(recording.parts.isEmpty)
         try Files.createDirectory(recording.folder)
-        let parts = [recording.clients, recording.part(of: "a-b"), recording.part(of: "z-a")]
+        let parts = [recording.clients, recording.partPath(of: "a-b"), recording.partPath(of: "z-a")]
         for part in parts.reversed() { try Files.write([], to: part) }
         try Files.write([], to: recording.folder + "/notes.txt")
         #expect(recording.parts == parts && Recording(clients: parts[0]) == recording)
@@ -138,16 +138,16 @@ import Testing
     @Test("tables align numbers to the right and leave no blanks at the end")
     func table() {
         var table = ReportTable(headings: ["name", "count"])
-        table.row([.plain("a"), .number("1")])
-        table.row([.good("longer"), .number("123")])
+        table.addRow([.plain("a"), .number("1")])
+        table.addRow([.good("longer"), .number("123")])
         #expect(table.rendered(.plain) == "name    count\na           1\nlonger    123\n")
     }
 
     @Test("colours do not change the alignment and are absent without a terminal")
     func colors() {
         var table = ReportTable()
-        table.row([.bad("x"), .plain("y")])
-        table.row([.plain("long"), .plain("z")])
+        table.addRow([.bad("x"), .plain("y")])
+        table.addRow([.plain("long"), .plain("z")])
         #expect(table.rendered(.plain) == "x     y\nlong  z\n")
         let colored = table.rendered(TextStyle(isColored: true))
         #expect(colored == "\u{1B}[31mx\u{1B}[0m     y\nlong  z\n")
@@ -157,9 +157,9 @@ import Testing
     func narrow() {
         var table = ReportTable(
             headings: ["id", "value", "size", "note"],
-            conceding: [.drop("size"), .shorten("value", to: 6)]
+            shrinking: [.drop("size"), .shorten("value", to: 6)]
         )
-        table.row([.plain("c1"), .plain("abcdefghijkl"), .number("123456"), .number("7")])
+        table.addRow([.plain("c1"), .plain("abcdefghijkl"), .number("123456"), .number("7")])
         func lines(_ width: Int?) -> [Substring] {
             table.rendered(TextStyle(isColored: false, width: width)).split(separator: "\n")
         }
@@ -177,7 +177,7 @@ import Testing
 
     @Test("a long text at a table's end goes on below itself") func hanging() {
         var table = ReportTable(indent: 2, headings: ["a", "why"])
-        table.row([.plain("x"), .bad("its leader does not answer, nor does any other")])
+        table.addRow([.plain("x"), .bad("its leader does not answer, nor does any other")])
         let text = table.rendered(TextStyle(isColored: false, width: 30))
         #expect(
             text == "  a  why\n  x  its leader does not\n     answer, nor does any\n     other\n"
@@ -192,7 +192,7 @@ import Testing
         ]
     )
     func durations(nanoseconds: UInt64, text: String) {
-        #expect(Figures.duration(nanoseconds) == text)
+        #expect(DisplayFormat.duration(nanoseconds) == text)
     }
 
     @Test("percent coding survives every byte of a table's name")
@@ -213,11 +213,11 @@ import Testing
                     loop,
                     port: 0,
                     { request in
-                        while request.path == "/slow", request.isWanted() {
+                        while request.path == "/slow", request.isClientWaiting() {
                             await loop.sleep(milliseconds: 1)
                         }
                         return .control(
-                            ControlAnswer(
+                            ControlResponse(
                                 200,
                                 [
                                     "path": .string(request.path),
@@ -231,10 +231,10 @@ import Testing
             let client = HTTPClient(loop)
             let port = server.port
             func get(_ target: String) -> HTTPClient.Request {
-                let patience: UInt64 = target == "/slow" ? 100 : 60_000
-                return HTTPClient.Request("GET", target, port: port, timeoutMilliseconds: patience)
+                let timeout: UInt64 = target == "/slow" ? 100 : 60_000
+                return HTTPClient.Request("GET", target, port: port, timeoutMilliseconds: timeout)
             }
-            var results = await client.gather([get("/a?q=1%202"), get("/slow"), get("/b")])
+            var results = await client.sendAll([get("/a?q=1%202"), get("/slow"), get("/b")])
             server.close()
             await loop.sleep(milliseconds: 1)
             results.append(await client.send(get("/gone")))
@@ -252,21 +252,21 @@ import Testing
         let seen = try MainLoop.run { loop -> [Bool] in
             var seen: [Bool] = []
             let server = try? HTTPServer(loop, port: 0) { request in
-                seen.append(request.isWanted())
-                while request.isWanted() { await loop.sleep(milliseconds: 1) }
-                seen.append(request.isWanted())
-                return .control(ControlAnswer(200, [:]))
+                seen.append(request.isClientWaiting())
+                while request.isClientWaiting() { await loop.sleep(milliseconds: 1) }
+                seen.append(request.isClientWaiting())
+                return .control(ControlResponse(200, [:]))
             }
             guard let server else { return [] }
-            let question = loop.ask(
+            let query = loop.sendRequest(
                 port: server.port,
                 Array("GET / HTTP/1.1\r\nHost: 127.0.0.1:\(server.port)\r\n\r\n".utf8),
-                patience: 60_000_000_000,
+                timeout: 60_000_000_000,
                 read: { _ in false },
                 done: { _ in }
             )
             for _ in 0..<60_000 where seen.count < 2 {
-                if seen.count == 1 { question.abandon() }
+                if seen.count == 1 { query.cancel() }
                 await loop.sleep(milliseconds: 1)
             }
             server.close()

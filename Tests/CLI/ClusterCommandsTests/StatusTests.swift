@@ -75,8 +75,8 @@ private struct Region {
     func twice() throws {
         let region = Region(leads: [[1: 3, 2: 3, 3: 3, 4: 3], [1: 5], [:]]).status
         let report = try #require(TableReport.all(in: region).first)
-        #expect(report.items == .exact(100) && report.led == 4)
-        #expect(report.partitions.first?.lead?.leader == "r-1")
+        #expect(report.items == .exact(100) && report.ledCount == 4)
+        #expect(report.partitions.first?.leaderReport?.leader == "r-1")
     }
 
     @Test("of tables and their partitions the latest catalog tells")
@@ -112,7 +112,7 @@ private struct Region {
     func outages() {
         let lines = Region(leads: self.all, outage: "never answers").lines
         #expect(lines[1] == "down for clients: r, whose endpoint is silent", "\(lines)")
-        #expect(EndpointEffect(refuses: true).outage == "refuses connections")
+        #expect(EndpointEffect(rejects: true).outage == "refuses connections")
         #expect(EndpointEffect(isSilent: true).outage == "never answers")
         #expect(EndpointEffect(error: "Foo").outage == "answers Foo")
         #expect(EndpointEffect(latency: 5).outage == nil)

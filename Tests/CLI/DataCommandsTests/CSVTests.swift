@@ -41,7 +41,7 @@ import Testing
     )
     func untidy(text: String, warning: String) throws {
         let imported = try self.read(text)
-        #expect(imported.items == Self.people && imported.refusals.isEmpty)
+        #expect(imported.items == Self.people && imported.rejections.isEmpty)
         #expect(self.warns(imported, warning), "\(imported.warnings)")
     }
 
@@ -66,7 +66,7 @@ import Testing
                 ["id": 2, "a": "x,y\n3,27", "b": "y"], ["id": 5, "a": "x", "b": "y"],
             ]
         )
-        #expect(imported.refusals.map { $0.prefix(13) } == ["2: expected 3", "5: unbalanced"])
+        #expect(imported.rejections.map { $0.prefix(13) } == ["2: expected 3", "5: unbalanced"])
         #expect(self.warns(imported, "a quote in line 3"))
     }
 
@@ -211,6 +211,6 @@ import Testing
         }
         let imported = try self.read(text)
         #expect(imported.items == expected, "seed \(seed): \(text.debugDescription)")
-        #expect(imported.refusals.isEmpty, "seed \(seed)")
+        #expect(imported.rejections.isEmpty, "seed \(seed)")
     }
 }

@@ -7,8 +7,8 @@ import Testing
 
 @Suite("Commands") struct CommandTests {
     @Test("every example is one of its own command") func examples() throws {
-        let parser = ArgumentParser(commands: PorterCommands.all)
-        for spec in PorterCommands.all {
+        let parser = ArgumentParser(commands: DataTransferCommands.all)
+        for spec in DataTransferCommands.all {
             #expect(!spec.examples.isEmpty)
             for example in spec.examples {
                 let words = example.line.split(separator: "\"").enumerated().flatMap {
@@ -27,7 +27,7 @@ import Testing
     }
 
     @Test("names and values of a filter get placeholders") func filter() throws {
-        let json = try WrittenFilter.specification(
+        let json = try ExportFilterBuilder.specification(
             where: #"year != -1.5 and not (begins_with("a b".c[2], 'it''s') OR year IN (true))"#,
             select: "year, size"
         )
@@ -41,7 +41,7 @@ import Testing
         #expect(json?["ExpressionAttributeNames"] == names)
         #expect(json?["ExpressionAttributeValues"] == values)
         #expect(throws: ClusterError.self) {
-            try WrittenFilter.specification(where: "a = 'b", select: nil)
+            try ExportFilterBuilder.specification(where: "a = 'b", select: nil)
         }
     }
 

@@ -48,7 +48,7 @@ import Testing
             "GSI1SK": "lines#0000000001#0000000002", "order_id": 1, "n": 2,
         ]
         #expect(imported.format == format)
-        #expect(imported.refusals.isEmpty)
+        #expect(imported.rejections.isEmpty)
         #expect(imported.items.count == 6)
         for item in [first, second, product, order, line, lineOfNothing] {
             #expect(imported.items.contains(item), "\(item)")
@@ -101,7 +101,7 @@ import Testing
         let imported = try Imported(dump, as: "sql")
         #expect(imported.items == [["id": -1, "key": "éA", "at": "2026-01-01"]])
         #expect(
-            imported.refusals == [
+            imported.rejections == [
                 "8: a value is an expression", "8: id: not a number",
                 "8: the numbers of values and columns differ",
             ]
@@ -122,7 +122,7 @@ import Testing
             """
         let imported = try Imported(mysql, as: "sql")
         #expect(imported.items == [["a": 1], ["a": 2]])
-        #expect(imported.refusals == ["9: an INSERT without VALUES (…) is not supported"])
+        #expect(imported.rejections == ["9: an INSERT without VALUES (…) is not supported"])
         let sqlite = "CREATE TABLE trigger(a INT PRIMARY KEY); INSERT INTO trigger VALUES (1);"
         #expect(try Imported(sqlite, as: "sql").items == [["a": 1]])
     }

@@ -10,8 +10,8 @@ import Testing
 /// The rows, rejections and warnings of a JSON input.
 private struct Reading {
     var items: [AttributeMap] = []
-    var refusals: [String] = []
-    var remarks = ""
+    var rejections: [String] = []
+    var logEvents = ""
     var key: [String] = []
     var error = ""
 
@@ -24,19 +24,19 @@ private struct Reading {
 
     init(path: String, from: String? = nil) {
         do throws(ClusterError) {
-            var input = try Input(path)
+            var input = try ImportInput(path)
             input.from = from
             let source = try FileFormat(of: input).source(input)
             try source.read { row in
                 switch row.cells {
                 case .success(let cells):
                     self.items.append(AttributeMap(cells.map { (Array($0.name.utf8), $0.value) }))
-                case .failure(let refusal):
-                    self.refusals.append("\(row.line ?? 0): \(refusal.reason) \(refusal.found)")
+                case .failure(let rejection):
+                    self.rejections.append("\(row.line ?? 0): \(rejection.reason) \(rejection.found)")
                 }
                 return true
             }
-            (self.remarks, self.key) = (source.remarks.joined(), source.relations[0].key)
+            (self.logEvents, self.key) = (source.warnings.joined(), source.relations[0].key)
         } catch { self.error = "\(error.message) / \(error.hint)" }
     }
 }
@@ -45,7 +45,7 @@ private let (a, b) = ("{'pk':{'S':'a'}}", "{'pk':{'S':'b'}}")
 private let both: [AttributeMap] = [["pk": "a"], ["pk": "b"]]
 
 @Suite("JSON files") struct JSONTests {
-    static let wrappers: [(text: String, remark: String)] = [
+    static let wrappers: [(text: String, logEvent: String)] = [
         ("{'Items':[\(a),\(b)],'Count':2,'ConsumedCapacity':null}\n\n", ""),
         ("{'Count':0,'Items':[],'NextToken':'x'}{'Items':[\(a),\(b)]}", ""),
         ("[{'Items':[\(a)],'LastEvaluatedKey':\(a)},{'Items':[\(b)]}]", ""),
@@ -67,10 +67,10 @@ private let both: [AttributeMap] = [["pk": "a"], ["pk": "b"]]
     ]
 
     @Test("every wrapper gives its items, and warns of the rest", arguments: wrappers)
-    func unwraps(text: String, remark: String) throws {
+    func unwraps(text: String, logEvent: String) throws {
         let reading = try Reading(text)
-        #expect(reading.items == both && reading.refusals == [] && reading.error == "")
-        #expect(remark.isEmpty ? reading.remarks.isEmpty : reading.remarks.contains(remark))
+        #expect(reading.items == both && reading.rejections == [] && reading.error == "")
+        #expect(logEvent.isEmpty ? reading.logEvents.isEmpty : reading.logEvents.contains(logEvent))
     }
 
     @Test("an item that resembles a wrapper stays an item") func keepsItems() throws {
@@ -78,11 +78,11 @@ private let both: [AttributeMap] = [["pk": "a"], ["pk": "b"]]
         let item: AttributeMap = ["id": 1, "Items": [.map(["n": 2])]]
         #expect(try Reading(order + order).items == [item, item])
         #expect(try Reading(order).items == [item])
-        #expect(try Reading(order).remarks.contains("--from Items"))
+        #expect(try Reading(order).logEvents.contains("--from Items"))
         #expect(try Reading(order, from: "Items").items == [["n": 2]])
         #expect(try Reading("{'data':[{}]}", from: ".").items == [["data": [.map([:])]]])
         #expect(try Reading("{'Item':{'S':'x'},'n':{'N':'1'}}").items == [["Item": "x", "n": 1]])
-        #expect(try Reading("{'pk':{'S':'a'},'n':1}").remarks.contains("--format dynamodb-json"))
+        #expect(try Reading("{'pk':{'S':'a'},'n':1}").logEvents.contains("--format dynamodb-json"))
     }
 
     @Test("several tables or lists need --from") func selects() throws {
@@ -95,7 +95,7 @@ private let both: [AttributeMap] = [["pk": "a"], ["pk": "b"]]
             #expect(error.contains(#": "T", "U" /"#) && error.contains("--from T"))
             #expect(try Reading(text, from: "U").items == [["pk": "b"]])
             let missing = try Reading(text, from: "V")
-            #expect((missing.error + missing.refusals.joined()).contains("\"V\""))
+            #expect((missing.error + missing.rejections.joined()).contains("\"V\""))
         }
     }
 
@@ -108,7 +108,7 @@ private let both: [AttributeMap] = [["pk": "a"], ["pk": "b"]]
             """
         let reading = try Reading(text, from: "U")
         #expect(reading.items == both && reading.key == ["x", "pk"])
-        #expect(reading.remarks.contains("indexes"))
+        #expect(reading.logEvents.contains("indexes"))
         #expect(try Reading(text).error.contains("several tables"))
     }
 
@@ -117,10 +117,10 @@ private let both: [AttributeMap] = [["pk": "a"], ["pk": "b"]]
             "{'T':[{'DeleteRequest':{'Key':\(b)}},\n{'PutRequest':{'Item':\(a)}}]}"
         )
         #expect(batch.items == [["pk": "a"]])
-        #expect(batch.refusals == ["1: DeleteRequest is not applied: an import only puts items "])
+        #expect(batch.rejections == ["1: DeleteRequest is not applied: an import only puts items "])
         let lines = try Reading("{'pk':\n\(a)\n  {'pk':1,}\n\(b)")
-        #expect(lines.items == both && lines.refusals.count == 2)
-        #expect(lines.refusals.last == "3: not JSON column 10: a comma follows the last element")
+        #expect(lines.items == both && lines.rejections.count == 2)
+        #expect(lines.rejections.last == "3: not JSON column 10: a comma follows the last element")
     }
 
     @Test(
@@ -148,7 +148,7 @@ private let both: [AttributeMap] = [["pk": "a"], ["pk": "b"]]
         let file = try TextFile("[{}, \"" + String(repeating: "x", count: 17 << 20), ending: "json")
         #expect(Reading(path: file.path).error.contains(":1:6: the value is too large"))
         let error = #expect(throws: ClusterError.self) {
-            try Input("/dev/urandom", pipeBytesMax: 1 << 20)
+            try ImportInput("/dev/urandom", pipeBytesMax: 1 << 20)
         }
         #expect(error?.message == "/dev/urandom is too large: a pipe may deliver at most 1 MiB")
     }
@@ -178,7 +178,7 @@ private let both: [AttributeMap] = [["pk": "a"], ["pk": "b"]]
             .joined(separator: ["\n", "\r\n", "\n\n", "", " "].randomElement(using: &random) ?? "")
         let reading = try Reading((Bool.random(using: &random) ? "\u{FEFF}" : "") + text)
         let isEqual = reading.items == texts.map { ["t": .string(Array($0.utf8))] }
-        #expect(isEqual && reading.refusals.isEmpty, "seed \(seed): \(reading.error)")
+        #expect(isEqual && reading.rejections.isEmpty, "seed \(seed): \(reading.error)")
     }
 
     @Test("an export must match its manifests") func manifests() throws {
@@ -200,9 +200,9 @@ private let both: [AttributeMap] = [["pk": "a"], ["pk": "b"]]
         }
         #expect(try read([:]).items == both)
         #expect(try read(["data/x.gz": nil, "data/x": data]).items == both)
-        #expect(try read(["manifest-files.json": nil]).remarks.contains("not verified"))
+        #expect(try read(["manifest-files.json": nil]).logEvents.contains("not verified"))
         let extra = try read(["data/y": data])
-        #expect(extra.items == both && extra.remarks.hasSuffix("not imported: \"y\""))
+        #expect(extra.items == both && extra.logEvents.hasSuffix("not imported: \"y\""))
         for (changes, cause): ([String: String?], String) in [
             (["data/x.gz": nil], "is missing"), (["data/x.gz": data + "\n"], "MD5 checksum"),
             (["data/x.gz": nil, "data/x": a], "has 1 items; the manifest says 2"),

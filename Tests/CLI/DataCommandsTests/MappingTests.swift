@@ -17,7 +17,7 @@ import Testing
     func guessedKey(text: String, key: String) throws {
         let imported = try Imported(text, as: "csv")
         #expect(imported.key == "key: " + key)
-        #expect(imported.refusals.isEmpty)
+        #expect(imported.rejections.isEmpty)
     }
 
     @Test("columns of CSV have types where all their fields agree") func columns() throws {
@@ -30,7 +30,7 @@ import Testing
         ]
         #expect(imported.items == [first, ["id": 2, "code": "7", "ok": false, "column5": "x"]])
         #expect(
-            imported.refusals == [
+            imported.rejections == [
                 "4: expected 5 fields, as in the header", "5: id of the key is missing",
             ]
         )
@@ -48,7 +48,7 @@ import Testing
         #expect(try Imported(text, as: "json").items == [["id": 1, "a": ["x", .null]]])
     }
 
-    @Test("what DynamoDB would refuse is refused by its line") func refusals() throws {
+    @Test("what DynamoDB would refuse is refused by its line") func rejections() throws {
         let deep = String(repeating: "[", count: 40) + String(repeating: "]", count: 40)
         let lines = [
             #"{"id": "a"}"#, "{", "7", #"{"id": ""}"#, #"{"id": "b", "n": 1e999}"#, "",
@@ -58,7 +58,7 @@ import Testing
         let imported = try Imported(lines.joined(separator: "\n"), as: "jsonl", key: ["id"])
         #expect(imported.items == [["id": "a"]])
         #expect(
-            imported.refusals == [
+            imported.rejections == [
                 "2: not JSON", "3: not an object", "4: id of the key is empty",
                 "5: a number that DynamoDB cannot store", "7: nested deeper than DynamoDB allows",
                 "8: id of the key is not of type string",
@@ -112,7 +112,7 @@ import Testing
             "tags": .stringSet([[0x61], [0x62]]),
         ]
         #expect(imported.items == [item])
-        #expect(imported.refusals == ["3: year of birth: not a number"])
+        #expect(imported.rejections == ["3: year of birth: not a number"])
     }
 
     @Test(

@@ -24,8 +24,8 @@ import Testing
         ]
     )
     func read(text: String, printed: String) throws {
-        let moment = try #require(Moment.read(text, now: Self.now, offset: 3_600))
-        #expect(TimeText.moment(moment, now: Self.now, offset: 3_600) == printed)
+        let moment = try #require(RestoreTimeFormat.read(text, now: Self.now, offset: 3_600))
+        #expect(TimeText.localTime(moment, now: Self.now, offset: 3_600) == printed)
     }
 
     @Test(
@@ -36,18 +36,18 @@ import Testing
             "१०:४२",
         ]
     )
-    func refuses(text: String) { #expect(Moment.read(text, now: Self.now, offset: 3_600) == nil) }
+    func rejects(text: String) { #expect(RestoreTimeFormat.read(text, now: Self.now, offset: 3_600) == nil) }
 
     /// Stamps and leads are in milliseconds; `a` has won.
     private func moments(
         _ relation: String,
-        a: (stamp: Int, lead: Int?),
-        b: (stamp: Int, lead: Int?),
+        a: (timestamp: Int, lead: Int?),
+        b: (timestamp: Int, lead: Int?),
         wrongClock: (region: String, lead: Int)? = nil
     ) -> String {
-        func side(_ region: String, _ write: (stamp: Int, lead: Int?)) -> NodeAPI.Conflict.Write {
+        func side(_ region: String, _ write: (timestamp: Int, lead: Int?)) -> NodeAPI.Conflict.Write {
             .init {
-                ($0.region, $0.time) = (region, "\(write.stamp * 1_000_000)")
+                ($0.region, $0.time) = (region, "\(write.timestamp * 1_000_000)")
                 $0.leadNs = write.lead.map { Int64($0) * 1_000_000 }
             }
         }
@@ -58,8 +58,8 @@ import Testing
         if let (region, lead) = wrongClock {
             conflict.wrongClock = .init { ($0.region, $0.leadNs) = (region, lead * 1_000_000) }
         }
-        let moments = ConflictMoments(conflict)
-        return (moments.regions + ["c"]).map { "\($0) \(moments.moment(in: $0) / 1_000_000)" }
+        let moments = ConflictRestoreTimes(conflict)
+        return (moments.regions + ["c"]).map { "\($0) \(moments.restoreTime(in: $0) / 1_000_000)" }
             .joined(separator: ", ")
     }
 

@@ -14,20 +14,20 @@ import UserText
     private func read(
         _ bytes: some Sequence<UInt8>,
         encoding: TextEncoding = .detected
-    ) throws -> (format: FileFormat, items: [AttributeMap], remarks: String) {
+    ) throws -> (format: FileFormat, items: [AttributeMap], logEvents: String) {
         let file = try TextFile("", ending: "sql")
         defer { withExtendedLifetime(file) {} }
         try Files.write(Array(bytes), to: file.path)
-        let input = try Input(file.path, encoding: encoding)
+        let input = try ImportInput(file.path, encoding: encoding)
         let source = try FileFormat(of: input).source(input)
-        let converter = Converter(try Proposal(source).mapping(table: "shop"), for: source)
+        let converter = RowConverter(try MappingProposer(source).mapping(table: "shop"), for: source)
         var rows: [Row] = []
         try source.read { row in
             rows.append(row)
             return true
         }
         let items = try rows.map { try converter.item(of: $0, number: 0).item.unpacked() }
-        return (source.format, items, source.remarks.joined(separator: "\n"))
+        return (source.format, items, source.warnings.joined(separator: "\n"))
     }
 
     private func latin1(_ text: String) -> [UInt8] { text.unicodeScalars.map { UInt8($0.value) } }
@@ -67,7 +67,7 @@ import UserText
         let failure = Imported.failure(schema + update, as: "sql")
         #expect(failure.contains(":2: cannot determine") && failure.contains("execute line 3"))
         let sqlite = try self.read(("PRAGMA foreign_keys=ON; " + schema + update).utf8)
-        #expect(sqlite.remarks.contains("converts '00123' (line 2)"))
+        #expect(sqlite.logEvents.contains("converts '00123' (line 2)"))
     }
 
     @Test func aBackslashNeedsADialect() throws {
@@ -94,7 +94,7 @@ import UserText
         ]
         let found = try self.read(self.latin1(Self.mysql + dump))
         #expect(found.items == [first, second])
-        #expect(found.remarks == "line 3: t.n is a number, since it has values besides 0 and 1")
+        #expect(found.logEvents == "line 3: t.n is a number, since it has values besides 0 and 1")
     }
 
     @Test func postgresTypesAndKeywords() throws {
@@ -110,7 +110,7 @@ import UserText
         ]
         #expect(try self.read((Self.postgres + dump).utf8).items == [item])
         let sum = "CREATE TABLE t (a int);\nINSERT INTO t VALUES ('1'::int + 2);"
-        #expect(try Imported(sum, as: "sql").refusals == ["2: a value is an expression"])
+        #expect(try Imported(sum, as: "sql").rejections == ["2: a value is an expression"])
     }
 
     @Test func childTablesHaveTheirOwnColumnOrder() throws {
@@ -139,8 +139,8 @@ import UserText
             """
         let found = try self.read(dump.utf8)
         #expect(found.items == [["id": 1, "s": "new", "n": 7], ["id": 2, "s": "new", "n": 8]])
-        #expect(found.remarks.contains("line 3: t.at is omitted"))
-        #expect(found.remarks.contains("line 4: COPY with a file is ignored"))
+        #expect(found.logEvents.contains("line 3: t.at is omitted"))
+        #expect(found.logEvents.contains("line 4: COPY with a file is ignored"))
     }
 
     @Test func aLaterDefaultIsReported() throws {
@@ -151,7 +151,7 @@ import UserText
             INSERT INTO t (id) VALUES (1);
             """
         #expect(
-            try self.read(dump.utf8).remarks == """
+            try self.read(dump.utf8).logEvents == """
                 line 3: ALTER TABLE … SET DEFAULT is ignored
                 line 4: t.n is omitted: its value is an expression
                 """
@@ -162,7 +162,7 @@ import UserText
         let start = Self.mysql + "CREATE TABLE t (a int PRIMARY KEY);\nINSERT INTO t VALUES (1)"
         let joined = try self.read((start + ";\u{FEFF}INSERT INTO t VALUES (2); INSRT t;").utf8)
         #expect(joined.items == [["a": 1], ["a": 2]])
-        #expect(joined.remarks == "line 3: INSRT is ignored")
+        #expect(joined.logEvents == "line 3: INSRT is ignored")
         let failure = Imported.failure(start + "\nINSERT INTO t VALUES (2);", as: "sql")
         #expect(failure.contains(":3:1: an INSERT begins inside"))
     }
@@ -189,7 +189,7 @@ import UserText
         let copy = "SET client_encoding = 'WIN1251';\nCOPY t (s) FROM stdin;\né\n\\.\n"
         #expect(try self.read(self.latin1(copy)).items == [["row": 0, "s": "й"]])
         let converted = try self.read(copy.utf8)
-        #expect(converted.items == [["row": 0, "s": "é"]] && converted.remarks.contains("WIN1251"))
+        #expect(converted.items == [["row": 0, "s": "é"]] && converted.logEvents.contains("WIN1251"))
         let error = #expect(throws: ClusterError.self) {
             try self.read(self.latin1(copy.replacing("WIN1251", with: "SJIS")))
         }

@@ -21,34 +21,34 @@ struct Imported {
     var yaml: String
     var items: [AttributeMap] = []
     /// `line: reason`.
-    var refusals: [String] = []
+    var rejections: [String] = []
     var warnings: [String] = []
 
     init(path: String, mapping yaml: String? = nil, key: [String] = [], csv: CSVOptions = .init())
         throws
     {
-        let input = try Input(path)
+        let input = try ImportInput(path)
         let format = try FileFormat(of: input)
         let source = try format.source(input, csv: csv)
-        self.warnings = source.remarks
+        self.warnings = source.warnings
         // Also a proposal goes through its text, which must say all of it.
-        let text = try yaml ?? Proposal(source).mapping(table: "shop", key: key).yaml
-        let mapping = try Mapping(yaml: Array(text.utf8), path: "m.yaml", for: source)
-        let converter = Converter(mapping, for: source)
-        var (items, refusals) = ([AttributeMap](), [String]())
+        let text = try yaml ?? MappingProposer(source).mapping(table: "shop", key: key).yaml
+        let mapping = try ImportMapping(yaml: Array(text.utf8), path: "m.yaml", for: source)
+        let converter = RowConverter(mapping, for: source)
+        var (items, rejections) = ([AttributeMap](), [String]())
         var counts = source.relations.map { _ in 0 }
         try source.read { row in
-            guard converter.takes(row.relation) else { return true }
+            guard converter.hasRule(for: row.relation) else { return true }
             counts[row.relation] += 1
-            do throws(Refusal) {
+            do throws(RowRejection) {
                 let found = try converter.item(of: row, number: counts[row.relation])
                 items.append(found.item.unpacked())
             } catch {
-                refusals.append("\(row.line ?? 0): \(error.reason)")
+                rejections.append("\(row.line ?? 0): \(error.reason)")
             }
             return true
         }
-        (self.format, self.yaml, self.items, self.refusals) = (format, text, items, refusals)
+        (self.format, self.yaml, self.items, self.rejections) = (format, text, items, rejections)
     }
 
     init(_ text: String, as ending: String, mapping: String? = nil, key: [String] = []) throws {

@@ -46,9 +46,9 @@ private func get(_ id: Int, _ write: String, _ start: Int, _ end: Int) -> [Strin
 }
 
 private func status(_ words: String...) throws -> Int32 {
-    let parser = ArgumentParser(commands: CheckCommand.all)
+    let parser = ArgumentParser(commands: HistoryCheckCommand.all)
     guard case .run(let command) = try parser.parse(["history", "check"] + words) else { return -1 }
-    return try CheckCommand.run(command, Console())
+    return try HistoryCheckCommand.run(command, Console())
 }
 
 @Suite("atoll history check") struct CheckCommandTests {
@@ -81,9 +81,9 @@ private func status(_ words: String...) throws -> Int32 {
         }
         let good = (put(1, "a", 10, 20) + get(2, "a", 30, 40)).map(part)
         #expect(try status(try folder.write("good", [header] + good), "--transactions") == 0)
-        let refusal =
+        let rejection =
             #"{"type":"fail","id":1,"error":"TransactionCanceledException","monotonic":20}"#
-        let dirty = [header, good[0], refusal] + get(2, "a", 30, 40)
+        let dirty = [header, good[0], rejection] + get(2, "a", 30, 40)
         #expect(try status(try folder.write("dirty", dirty), "--transactions") == 1)
         let plain = try folder.write("plain", [header] + put(1, "a", 10, 20))
         #expect(try status(plain, "--transactions") == 2)
@@ -163,13 +163,13 @@ private func status(_ words: String...) throws -> Int32 {
 
     @Test("help shows examples, and any number of files is taken")
     func help() throws {
-        let parser = ArgumentParser(commands: CheckCommand.all)
+        let parser = ArgumentParser(commands: HistoryCheckCommand.all)
         guard case .help(let path) = try parser.parse(["history", "check", "--help"]) else {
             Issue.record("no help")
             return
         }
-        let text = try HelpText(commands: CheckCommand.all, style: .plain)
-            .text(for: path, isWhole: true)
+        let text = try HelpText(commands: HistoryCheckCommand.all, style: .plain)
+            .text(for: path, isFull: true)
         #expect(text.contains("atoll history check monday --staleness 1s"))
         guard case .run(let command) = try parser.parse(["history", "check", "a", "b", "c", "d"])
         else {

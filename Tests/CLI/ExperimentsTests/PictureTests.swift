@@ -81,7 +81,7 @@ import Testing
         let demo = try #require(Demo.all.first { $0.name == name })
         let parser = ArgumentParser(
             commands: CommandCatalog.all + ExperimentCommands.all + ReplayCommand.all
-                + PorterCommands.all
+                + DataTransferCommands.all
         )
         let width = demo.next.map(\.command.count).max() ?? 0
         for (line, purpose) in demo.next {

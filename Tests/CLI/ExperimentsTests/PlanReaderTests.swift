@@ -13,7 +13,7 @@ import Topology
             _ = try PlanReader.plan(Array(text.utf8), path: "f")
             return []
         } catch {
-            return error.faults.map(\.description)
+            return error.diagnostics.map(\.description)
         }
     }
 
@@ -42,14 +42,14 @@ import Topology
         #expect(plan.steps.map(\.at) == [10_000_000_000, 25_000_000_000])
         #expect(plan.end == 70_000_000_000)
         let subjects = plan.expectations.map(\.subject)
-        #expect(subjects[1] == Subject(.late, unit: .count))
+        #expect(subjects[1] == MetricSelector(.late, unit: .count))
         #expect(
-            subjects[3] == Subject(.latency, region: "eu-west-1", kind: .putItem, percentile: 999)
+            subjects[3] == MetricSelector(.latency, region: "eu-west-1", kind: .putItem, percentile: 999)
         )
         #expect(plan.expectations[4].limit == 999_000)
         #expect(
             subjects[5]
-                == Subject(
+                == MetricSelector(
                     .lag,
                     region: "us-east-1",
                     destination: "eu-west-1",

@@ -9,7 +9,7 @@ import Topology
             _ = try PlanReader.plan(Array(text.utf8), path: "e.yaml")
             return []
         } catch {
-            return error.faults.map(\.message)
+            return error.diagnostics.map(\.message)
         }
     }
 

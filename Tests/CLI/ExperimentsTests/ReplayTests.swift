@@ -13,18 +13,18 @@ import Testing
         _ bug: Primitives.Bug? = nil,
         messagesMax: Int = 200_000
     ) throws
-        -> (json: JSONValue, report: Report)
+        -> (json: JSONValue, report: SimulationReport)
     {
-        var given = Swarm.Given()
+        var given = ScenarioGenerator.Overrides()
         given.duration = .seconds(10)
         given.throttles = false
-        let scenario = Swarm.scenario(seed: seed, given)
+        let scenario = ScenarioGenerator.scenario(seed: seed, given)
         var options = SimulationOptions()
         options.bug = bug
         options.checksInvariants = true
-        options.filming = Filming()
+        options.sampling = RunSamplingOptions()
         let report = Simulator.run(scenario, options)
-        let film = SimulatedFilm(scenario, report).film(title: "a", messagesMax: messagesMax)
+        let film = SimulationTimelineBuilder(scenario, report).build(title: "a", messagesMax: messagesMax)
         return (try JSONValue(parsing: film.bytes()), report)
     }
 
@@ -52,17 +52,17 @@ import Testing
     }
 
     @Test("links that are cut together are one fault") func joinsFaults() throws {
-        var given = Swarm.Given()
+        var given = ScenarioGenerator.Overrides()
         given.duration = .seconds(2)
         given.plan = ClusterPlan(name: "two", regions: ["a", "b"], nodesPerRegion: 1)
-        var scenario = Swarm.scenario(seed: 1, given)
+        var scenario = ScenarioGenerator.scenario(seed: 1, given)
         scenario.faults = [(0, 1), (1, 0)].map { from, to in
             PlannedFault(at: .seconds(1), lasts: .seconds(1) / 2, fault: .cut(from: from, to: to))
         }
         var options = SimulationOptions()
-        options.filming = Filming()
+        options.sampling = RunSamplingOptions()
         let report = Simulator.run(scenario, options)
-        let film = SimulatedFilm(scenario, report).film(title: "two")
+        let film = SimulationTimelineBuilder(scenario, report).build(title: "two")
         #expect(film.faults.count == 1)
         #expect(film.faults.first?.nodes == [0, 1])
         #expect(film.faults.first?.title == "cut a-a > b-a, and 1 more")

@@ -46,7 +46,7 @@ import Testing
     func page() throws {
         var report = self.report("held", [])
         report["title"] = "</script><script>alert(1)</script>"
-        let page = String(decoding: ReportFiles.page(report), as: UTF8.self)
+        let page = String(decoding: ReportFiles.html(report), as: UTF8.self)
         #expect(!page.contains("alert(1)</script>"))
         #expect(page.contains("\\u003c/script>\\u003cscript>alert(1)"))
         #expect(!page.contains("REPORT_JSON"))

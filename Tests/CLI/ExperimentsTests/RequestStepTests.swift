@@ -34,6 +34,6 @@ import Topology
     )
     func mistakes(step: String, expected: String) {
         let error = #expect(throws: TopologyError.self) { try self.plan(step) }
-        #expect(error?.faults.first?.description.contains(expected) == true, "\(error as Any)")
+        #expect(error?.diagnostics.first?.description.contains(expected) == true, "\(error as Any)")
     }
 }

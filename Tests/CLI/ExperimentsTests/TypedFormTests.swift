@@ -47,7 +47,7 @@ import Topology
             """
         ).steps
         #expect(steps[0].at == 90_000_000_000 && steps[0].duration == 90_000_000_000)
-        guard case .table(let restore) = steps[1].action else { throw TopologyError(faults: []) }
+        guard case .table(let restore) = steps[1].action else { throw TopologyError(diagnostics: []) }
         #expect(restore.action == .restore(as: "new", to: .time(90_000_000_000)))
     }
 

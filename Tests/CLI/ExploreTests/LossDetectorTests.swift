@@ -165,12 +165,12 @@ private func count(_ value: JSONValue) -> Step { updateItem("page", to: ["n": va
     }
 
     @Test("a cache may be filled again, if the test still passes") func cache() {
-        let (fill, refill) = (putItem("page", ["token": "a"]), putItem("page", ["token": "b"]))
+        let (fill, rebuild) = (putItem("page", ["token": "a"]), putItem("page", ["token": "b"]))
         let test = Baseline(fill, self.read)
-        check(test.loss(fill, self.read.stale, refill), is: nil)
-        check(test.loss(fill.held, self.read.diverted(by: .failover), refill.inStandby), is: nil)
+        check(test.loss(fill, self.read.stale, rebuild), is: nil)
+        check(test.loss(fill.held, self.read.diverted(by: .failover), rebuild.inStandby), is: nil)
         check(
-            test.loss(fill, self.read.stale, refill, ends: .assertionFailed),
+            test.loss(fill, self.read.stale, rebuild, ends: .assertionFailed),
             is: "overwritten by 2: token is b, not a"
         )
         check(test.loss(fill, self.read.stale, fill, ends: .assertionFailed), is: nil)

@@ -61,7 +61,7 @@ import Testing
         )
         let table = try TemplateFolder().read(text, ["T": "abc"]).tables[0]
         #expect(table.request["OnDemandThroughput"] == ["MaxWriteRequestUnits": 9])
-        #expect(table.request["StreamSpecification"] == nil && table.leftOut.isEmpty)
+        #expect(table.request["StreamSpecification"] == nil && table.ignoredMembers.isEmpty)
         let nameless = template("TableName: null").replacing("  T:", with: "  Orders:")
         #expect(try TemplateFolder().read(nameless).tables[0].name == "Orders")
     }
@@ -80,7 +80,7 @@ import Testing
             "TableName: abc, ResourcePolicy: !FindInMap [M, a, b]",
             head: "Mappings: {M: {a: {b: [!FindInMap [M, a, b]]}}}"
         )
-        #expect(try TemplateFolder().read(circle).tables[0].leftOut == ["ResourcePolicy"])
+        #expect(try TemplateFolder().read(circle).tables[0].ignoredMembers == ["ResourcePolicy"])
     }
 
     @Test("a table is the same in every spelling", arguments: 0..<40 as Range<UInt64>)

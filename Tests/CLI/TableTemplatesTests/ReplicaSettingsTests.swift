@@ -3,7 +3,7 @@ import TableTemplates
 import Testing
 
 @Suite("Classes and keys of replicas in files") struct ReplicaSettingsTests {
-    private func read(_ members: String) throws -> TableDescription {
+    private func read(_ members: String) throws -> TableCreationPlan {
         let text = #"{"TableName": "abc", \#(keyProperties), \#(members)}"#
         return try TemplateFolder().read(text, as: "table.json").tables[0]
     }
@@ -21,7 +21,7 @@ import Testing
             #""Replicas": [{"RegionName": "us-east-1"}, {"RegionName": "eu-west-1", \#(member)}]"#
         )
         #expect(table.classes["eu-west-1"] == "STANDARD_INFREQUENT_ACCESS")
-        #expect(table.request["TableClass"] == nil && table.leftOut.isEmpty)
+        #expect(table.request["TableClass"] == nil && table.ignoredMembers.isEmpty)
     }
 
     @Test("a replica without a key gets the first one's name in its own region") func keys() throws

@@ -43,7 +43,7 @@ private func read(_ text: String, _ parameters: [String: String]) throws -> Tabl
 
 @Suite("Tables as \"aws dynamodb describe-table\" prints them") struct DescribedTableTests {
     /// With all that an answer of the service has beside the table's definition.
-    private static func answer(_ name: String, _ more: String = "") -> String {
+    private static func respond(_ name: String, _ more: String = "") -> String {
         """
         {
             "Table": {
@@ -88,11 +88,11 @@ private func read(_ text: String, _ parameters: [String: String]) throws -> Tabl
 
     @Test("a table is made as it was, where it is, without what the service counted")
     func one() throws {
-        let file = try read(Self.answer("orders"))
+        let file = try read(Self.respond("orders"))
         let table = try #require(file.tables.first)
         #expect(table.name == "orders" && table.regions == ["eu-west-1"])
         #expect(table.protected == ["eu-west-1"])
-        #expect(table.leftOut.isEmpty && file.notes.isEmpty)
+        #expect(table.ignoredMembers.isEmpty && file.notes.isEmpty)
         #expect(table.request["BillingMode"] == "PAY_PER_REQUEST")
         #expect(
             table.request["GlobalSecondaryIndexes"] == [
@@ -109,9 +109,9 @@ private func read(_ text: String, _ parameters: [String: String]) throws -> Tabl
     @Test("replicas count with the region that answered, which does not name itself")
     func replicas() throws {
         let replicas = #""Replicas": [{"RegionName": "us-east-1", "ReplicaStatus": "ACTIVE"}],"#
-        #expect(try read(Self.answer("notes", replicas)).tables[0].regions == cluster)
+        #expect(try read(Self.respond("notes", replicas)).tables[0].regions == cluster)
         let faults = faults(
-            in: Self.answer("notes", replicas.replacing("us-east-1", with: "sa-east-1"))
+            in: Self.respond("notes", replicas.replacing("us-east-1", with: "sa-east-1"))
         )
         #expect(faults.contains("notes is in 'sa-east-1', which the cluster lacks"))
         #expect(faults.contains("regions: [us-east-1, eu-west-1, sa-east-1]"))
@@ -119,7 +119,7 @@ private func read(_ text: String, _ parameters: [String: String]) throws -> Tabl
 
     @Test("many stand in a list, or one behind the other as a loop prints them")
     func many() throws {
-        let (a, b) = (Self.answer("one"), Self.answer("two"))
+        let (a, b) = (Self.respond("one"), Self.respond("two"))
         #expect(try read(a + "\n" + b).tables.map(\.name) == ["one", "two"])
         #expect(try read("[\(a), \(b)]").tables.map(\.name) == ["one", "two"])
         #expect(faults(in: a + a).contains("duplicate table one"))
@@ -158,7 +158,7 @@ private func read(_ text: String, _ parameters: [String: String]) throws -> Tabl
 
     @Test("what the service would refuse is refused before anything is made")
     func rules() {
-        let text = Self.answer("orders").replacing(#""customer", "K"#, with: #""client", "K"#)
+        let text = Self.respond("orders").replacing(#""customer", "K"#, with: #""client", "K"#)
         #expect(
             faults(in: text).contains("template.yaml:2:14: orders: One or more parameter values")
         )

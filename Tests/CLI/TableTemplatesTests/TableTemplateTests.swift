@@ -80,7 +80,7 @@ private let shop = """
         #expect(orders.request["StreamSpecification"]?["StreamEnabled"] == true)
         let projection = orders.request["GlobalSecondaryIndexes"]?.array?.first?["Projection"]
         #expect(projection?["NonKeyAttributes"] == ["total"])
-        #expect(orders.leftOut.sorted() == ["KMSMasterKeyId", "Tags"])
+        #expect(orders.ignoredMembers.sorted() == ["KMSMasterKeyId", "Tags"])
         #expect(orders.request["SSESpecification"] == ["Enabled": true, "SSEType": "KMS"])
         #expect(file.tables[1].request["AttributeDefinitions"]?.array?[0]["AttributeType"] == "N")
         let audit = file.tables[2]

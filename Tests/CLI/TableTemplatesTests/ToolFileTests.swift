@@ -98,7 +98,7 @@ import UserText
     func terraform(text: String) throws {
         let file = try TemplateFolder().read(text)
         let table = file.tables[0]
-        #expect(file.tables.count == 1 && file.notes.isEmpty && table.leftOut.isEmpty)
+        #expect(file.tables.count == 1 && file.notes.isEmpty && table.ignoredMembers.isEmpty)
         #expect(table.regions == ["us-east-1", "ap-south-1"] && table.expiry == "gone")
         let tagged = table.settings.filter { $0.operation == "TagResource" }
         #expect(table.request["Tags"] == nil && tagged.map(\.region) == ["ap-south-1"])

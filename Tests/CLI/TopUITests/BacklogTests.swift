@@ -6,7 +6,7 @@ import TopUI
     /// The lines of the screen, with single spaces.
     private func lines(_ film: SampleFilm) -> [String] {
         let size = ScreenSize(columns: 80, rows: 24)
-        return TopScreen(film: film.film, size: size, now: SampleFilm.end).frame.text
+        return TopScreen(timeline: film.film, size: size, now: SampleFilm.end).frame.text
             .split(separator: "\n").map { $0.split(separator: " ").joined(separator: " ") }
     }
 

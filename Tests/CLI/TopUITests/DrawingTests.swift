@@ -44,13 +44,13 @@ private struct SmallTerminal {
 
     @Test("what changed is enough to show any frame after any other") func painting() throws {
         var terminal = SmallTerminal(Self.size)
-        var painter = Painter(isColored: true)
+        var painter = FrameDiffRenderer(isColored: true)
         var random = Numbers()
         for _ in 0..<500 {
             var frame = Frame(Self.size, .unicode)
             for _ in 0..<random.next(6) {
                 let text = ["ab", "漢字", "x", "12,345", "a long line of words"][random.next(5)]
-                let look: Look = random.next(2) == 0 ? .plain : .bad
+                let look: ScreenStyle = random.next(2) == 0 ? .plain : .bad
                 frame.put(text, look, row: random.next(4), at: random.next(30))
             }
             terminal.show(painter.paint(frame))
@@ -84,7 +84,7 @@ private struct SmallTerminal {
         }
         var refused = ServerSentEvents()
         _ = refused.read("HTTP/1.1 404 Not Found\r\n".utf8)
-        #expect(refused.isRefused)
+        #expect(refused.isRejected)
     }
 }
 

@@ -46,7 +46,7 @@ struct SampleFilm {
         ]
     }
 
-    var film: FilmCopy { FilmCopy(self.json) ?? FilmCopy() }
+    var film: TimelineMirror { TimelineMirror(self.json) ?? TimelineMirror() }
 
     func moment(_ second: Int) -> JSONValue {
         func column(_ count: Int, _ value: (Int) -> JSONValue) -> JSONValue {

@@ -21,8 +21,8 @@ import TopUI
         ("ten-regions", screen(SampleFilm.ten) { $0.selection = .node(3) }),
         ("unknown", screen(Self.unknown)), ("function", screen(Self.failing)),
         ("help", screen(SampleFilm()) { $0.page = .help }),
-        ("silent", screen(SampleFilm()) { ($0.contact, $0.now) = (.silent, 191_000_000) }),
-        ("ended", screen(SampleFilm()) { $0.contact = .ended }),
+        ("silent", screen(SampleFilm()) { ($0.connection, $0.now) = (.silent, 191_000_000) }),
+        ("ended", screen(SampleFilm()) { $0.connection = .ended }),
         ("small", screen(SampleFilm()) { $0.size = ScreenSize(columns: 40, rows: 10) }),
         ("once", once),
     ]
@@ -32,14 +32,14 @@ import TopUI
         _ change: (inout TopScreen) -> Void = { _ in }
     ) -> TopScreen {
         let size = ScreenSize(columns: 80, rows: 24)
-        var screen = TopScreen(film: sample.film, size: size, now: SampleFilm.end)
+        var screen = TopScreen(timeline: sample.film, size: size, now: SampleFilm.end)
         screen.timeZone = 0
         change(&screen)
         return screen
     }
 
     private static var once: TopScreen {
-        var screen = TopScreen.still(SampleFilm.cut.film, columns: 100, charset: .unicode)
+        var screen = TopScreen.snapshot(SampleFilm.cut.film, columns: 100, charset: .unicode)
         screen.timeZone = 0
         return screen
     }
@@ -110,7 +110,7 @@ import TopUI
             var screen = Self.screen(sample)
             for size in [(1, 1), (80, 5), (81, 24), (100, 25), (149, 30), (150, 24), (300, 90)] {
                 screen.size = ScreenSize(columns: size.0, rows: size.1)
-                for selection in [Selection.region(0), .node(2), .way(0), .fault("f1")] {
+                for selection in [Selection.region(0), .node(2), .link(0), .fault("f1")] {
                     screen.selection = selection
                     #expect(screen.frame.rows.count == size.1)
                 }

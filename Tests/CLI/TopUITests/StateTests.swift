@@ -8,7 +8,7 @@ import TopUI
 private final class Hands {
     var state = TopState(
         TopScreen(
-            film: SampleFilm.cut.film,
+            timeline: SampleFilm.cut.film,
             size: ScreenSize(columns: 80, rows: 24),
             now: SampleFilm.end
         )
@@ -16,18 +16,18 @@ private final class Hands {
 
     var screen: TopScreen { self.state.screen }
 
-    func press(_ keys: String) -> [TopState.Order] {
-        Key.all(in: Array(keys.utf8)).compactMap { self.state.pressed($0) }
+    func press(_ keys: String) -> [TopState.Effect] {
+        Key.parse(Array(keys.utf8)).compactMap { self.state.handleKey($0) }
     }
 
-    func receive(_ name: String, _ json: JSONValue) -> Bool { self.state.received(name, json) }
+    func receive(_ name: String, _ json: JSONValue) -> Bool { self.state.handleEvent(name, json) }
 }
 
 @Suite("Keys") struct StateTests {
     private let hands = Hands()
 
-    private static func ask(_ target: String, _ body: JSONValue, _ deed: Int) -> TopState.Order {
-        .ask(method: "POST", target: target, body: body, deed: deed)
+    private static func ask(_ target: String, _ body: JSONValue, _ action: Int) -> TopState.Effect {
+        .request(method: "POST", target: target, body: body, action: action)
     }
 
     @Test("break what is selected") func faults() {
@@ -52,7 +52,7 @@ private final class Hands {
             ]
         )
         #expect(self.hands.press("k").isEmpty)
-        #expect(self.hands.screen.deed?.state == .refused("not available for this selection"))
+        #expect(self.hands.screen.action?.state == .rejected("not available for this selection"))
     }
 
     @Test("heal what is selected, or all") func heals() {
@@ -63,17 +63,17 @@ private final class Hands {
     }
 
     @Test("leave, or first leave the help") func leaving() {
-        for keys in ["q", "\u{1B}", "\u{3}"] { #expect(self.hands.press(keys) == [.leave]) }
+        for keys in ["q", "\u{1B}", "\u{3}"] { #expect(self.hands.press(keys) == [.quit]) }
         #expect(self.hands.press("?").isEmpty && self.hands.screen.page == .help)
         #expect(self.hands.press("\u{1B}").isEmpty && self.hands.screen.page == .cluster)
     }
 
     @Test("are waited for until they are whole") func pieces() {
         for cut in ["\u{1B}", "a\u{1B}[", "\u{1B}O", "\u{1B}[1;2"] {
-            #expect(Key.isCut(Array(cut.utf8)), "\(cut.debugDescription)")
+            #expect(Key.endsMidSequence(Array(cut.utf8)), "\(cut.debugDescription)")
         }
         for whole in ["H", "\u{1B}OH", "\u{1B}[1;2A", "\u{1B}[Ak", "\u{1B}x"] {
-            #expect(!Key.isCut(Array(whole.utf8)), "\(whole.debugDescription)")
+            #expect(!Key.endsMidSequence(Array(whole.utf8)), "\(whole.debugDescription)")
         }
     }
 
@@ -85,22 +85,22 @@ private final class Hands {
     }
 
     @Test("break nothing while nobody answers") func silence() {
-        self.hands.state.contactChanged(to: .silent)
-        #expect(self.hands.press("d").isEmpty && self.hands.screen.deed != nil)
+        self.hands.state.connectionChanged(to: .silent)
+        #expect(self.hands.press("d").isEmpty && self.hands.screen.action != nil)
     }
 
-    @Test("a deed tells what was measured, or why nothing was done") func deeds() {
+    @Test("a deed tells what was measured, or why nothing was done") func actions() {
         _ = self.hands.press("c")
-        #expect(self.hands.screen.deed?.state == .asked)
-        self.hands.state.answered(1, 409, ["error": "the cluster is stopping"])
-        #expect(self.hands.screen.deed?.state == .refused("the cluster is stopping"))
+        #expect(self.hands.screen.action?.state == .pending)
+        self.hands.state.handleResponse(to: 1, status: 409, body: ["error": "the cluster is stopping"])
+        #expect(self.hands.screen.action?.state == .rejected("the cluster is stopping"))
         _ = self.hands.press("h")
         // The answer to an earlier key comes late.
-        self.hands.state.answered(1, 200, [:])
-        #expect(self.hands.screen.deed?.state == .asked)
+        self.hands.state.handleResponse(to: 1, status: 200, body: [:])
+        #expect(self.hands.screen.action?.state == .pending)
         let report = HealReport { $0.healed = [Self.fault([Self.proof(ok: true)])] }
-        self.hands.state.answered(2, 200, JSONValue(encoding: report))
-        #expect(self.hands.screen.deed?.state == .done("none"))
+        self.hands.state.handleResponse(to: 2, status: 200, body: JSONValue(encoding: report))
+        #expect(self.hands.screen.action?.state == .done("none"))
     }
 
     private static func proof(ok: Bool, unproved: String? = nil) -> ControlAPI.Measurement {
@@ -114,10 +114,10 @@ private final class Hands {
     @Test("a deed has a ✓ only where a probe saw a difference") func unproved() {
         let proofs = [[], [Self.proof(ok: false)], [Self.proof(ok: true, unproved: "no response")]]
         for proof in proofs {
-            var deed = Deed(text: "cut", askedAt: 0)
-            deed.end(200, JSONValue(encoding: Self.fault(proof)))
-            if case .unproved(let text) = deed.state, text.hasPrefix("f1, ") { continue }
-            Issue.record("\(deed.state)")
+            var action = TopAction(text: "cut", requestedAt: 0)
+            action.complete(status: 200, body: JSONValue(encoding: Self.fault(proof)))
+            if case .unverified(let text) = action.state, text.hasPrefix("f1, ") { continue }
+            Issue.record("\(action.state)")
         }
     }
 
@@ -134,7 +134,7 @@ private final class Hands {
 
     @Test("a film goes on with what is sent") func following() {
         #expect(self.hands.receive("moment", SampleFilm().moment(181)))
-        #expect(self.hands.screen.film.moments.last?.at == 181_000_000)
+        #expect(self.hands.screen.timeline.samples.last?.at == 181_000_000)
         #expect(!self.hands.receive("moment", SampleFilm().moment(9)))
         #expect(!self.hands.receive("moment", "nonsense") && !self.hands.receive("film", [:]))
     }

@@ -69,7 +69,7 @@ struct VectorIndexTests {
         ]
         for (name, value) in invalid {
             let item = valid.setting(utf8(name), value)
-            #expect(throws: IndexKeyFault.self) { try self.index.check(item) }
+            #expect(throws: IndexKeyError.self) { try self.index.check(item) }
             #expect(self.index.globalKey(of: item, at: key) == nil)
         }
     }

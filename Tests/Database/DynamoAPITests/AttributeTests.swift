@@ -74,8 +74,8 @@ private func item(_ json: String) throws(ServiceError) -> Item {
 
 /// An item's JSON, as GetItem answers it.
 private func json(_ item: Item) -> String {
-    let answer = text(ResponseEncoder.encode(.getItem(GetItemResponse(item: item))))
-    return String(answer.dropFirst("{\"Item\":".utf8.count).dropLast())
+    let response = text(ResponseEncoder.encode(.getItem(GetItemResponse(item: item))))
+    return String(response.dropFirst("{\"Item\":".utf8.count).dropLast())
 }
 
 @Suite("Attributes between JSON and packed form") struct AttributeTests {

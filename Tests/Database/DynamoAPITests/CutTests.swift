@@ -77,15 +77,15 @@ import Testing
     func handedOver(name: ServiceOperation, body: String) throws {
         let target = bytes(name.target)
         let input = target + bytes(body)
-        let packed = HandedOver(
+        let packed = ForwardableRequest(
             target: 0..<target.count,
             body: target.count..<input.count,
-            tellsVersions: true,
+            reportsVersions: true,
             in: input
         ).packed
-        _ = try HandedOver.decode(packed)
+        _ = try ForwardableRequest.decode(packed)
         for end in packed.indices {
-            #expect(throws: ServiceError.self) { try HandedOver.decode(Array(packed[..<end])) }
+            #expect(throws: ServiceError.self) { try ForwardableRequest.decode(Array(packed[..<end])) }
         }
     }
 

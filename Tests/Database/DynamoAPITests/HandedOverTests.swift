@@ -10,22 +10,22 @@ import Testing
         let body = bytes(#"{"TableName":"tab","Key":{"k":{"S":"v"}}}"#)
         let request = target + body
         for isAsked in [false, true] {
-            let packed = HandedOver(
+            let packed = ForwardableRequest(
                 target: 0..<target.count,
                 body: target.count..<request.count,
-                tellsVersions: isAsked,
+                reportsVersions: isAsked,
                 in: request
             ).packed
-            guard case .getItem(let read) = try HandedOver.decode(packed) else {
+            guard case .getItem(let read) = try ForwardableRequest.decode(packed) else {
                 Issue.record("another operation")
                 continue
             }
-            #expect(read.table == "tab" && read.tellsVersions == isAsked)
+            #expect(read.table == "tab" && read.reportsVersions == isAsked)
         }
     }
 
-    @Test("what is no operation is refused, and empty bytes too") func refuses() {
-        #expect(throws: ServiceError.self) { try HandedOver.decode(bytes("GetItem\0{}")) }
-        #expect(throws: ServiceError.self) { try HandedOver.decode([]) }
+    @Test("what is no operation is refused, and empty bytes too") func rejects() {
+        #expect(throws: ServiceError.self) { try ForwardableRequest.decode(bytes("GetItem\0{}")) }
+        #expect(throws: ServiceError.self) { try ForwardableRequest.decode([]) }
     }
 }

@@ -54,7 +54,7 @@ import Testing
     ]
 
     @Test("what is not", arguments: refused)
-    func refuses(example: Example<JSONError.Reason>) {
+    func rejects(example: Example<JSONError.Reason>) {
         let error = #expect(throws: JSONError.self) { try self.parse(example.text) }
         #expect(error?.reason == example.outcome)
     }
@@ -68,7 +68,7 @@ import Testing
             [0xE1, 0x80, 0xC0],
         ] as [[UInt8]]
     )
-    func refusesBadUTF8(bad: [UInt8]) {
+    func rejectsBadUTF8(bad: [UInt8]) {
         for prefix in ["", "long enough for a word: ", "\\n"] {
             let input = bytes("\"" + prefix) + bad + bytes("\"")
             let error = #expect(throws: JSONError.self) { try JSONValue(parsing: input) }

@@ -43,7 +43,7 @@ struct LegacyParameterTests {
             LegacyCondition(attribute: bytes(name), comparison: comparison, values: values)
         }
         #expect(
-            request.terms.expected
+            request.options.expected
                 == LegacyConditions(
                     [
                         condition("a", .equal, [1]), condition("b", .null, []),
@@ -101,37 +101,37 @@ struct LegacyParameterTests {
         #expect(get.attributesToGet == [bytes("x")])
     }
 
-    static let refused: [Refusal] = [
-        Refusal(
+    static let refused: [Rejection] = [
+        Rejection(
             .putItem,
             put(#""Expected":{"a":{}}"#),
             counted(invalid + "Value must be provided when Exists is null for Attribute: a")
         ),
-        Refusal(
+        Rejection(
             .putItem,
             put(#""Expected":{"a":{"Exists":true}}"#),
             counted(invalid + "Value must be provided when Exists is true for Attribute: a")
         ),
-        Refusal(
+        Rejection(
             .putItem,
             put(#""Expected":{"a":{"Exists":false,"Value":{"N":"1"}}}"#),
             counted(invalid + "Value cannot be used when Exists is false for Attribute: a")
         ),
-        Refusal(
+        Rejection(
             .putItem,
             put(#""Expected":{"a":{"Value":{"N":"1"},"AttributeValueList":[]}}"#),
             counted(
                 invalid + "Value and AttributeValueList cannot be used together for Attribute: a"
             )
         ),
-        Refusal(
+        Rejection(
             .putItem,
             put(#""Expected":{"a":{"Exists":true,"ComparisonOperator":"EQ"}}"#),
             counted(
                 invalid + "Exists and ComparisonOperator cannot be used together for Attribute: a"
             )
         ),
-        Refusal(
+        Rejection(
             .putItem,
             put(#""Expected":{"a":{"ComparisonOperator":"EQ"}}"#),
             counted(
@@ -139,7 +139,7 @@ struct LegacyParameterTests {
                     + "for Attribute: a"
             )
         ),
-        Refusal(
+        Rejection(
             .putItem,
             put(#""Expected":{"a":{"AttributeValueList":[{"N":"1"}]}}"#),
             counted(
@@ -148,14 +148,14 @@ struct LegacyParameterTests {
                     + "Attribute: a"
             )
         ),
-        Refusal(
+        Rejection(
             .putItem,
             put(#""Expected":{"a":{"ComparisonOperator":"LT","Value":{"BOOL":true}}}"#),
             counted(
                 invalid + "ComparisonOperator LT is not valid for BOOL AttributeValue type"
             )
         ),
-        Refusal(
+        Rejection(
             .putItem,
             put(#""Expected":{"a":{"ComparisonOperator":"LIKE","Value":{"N":"1"}}}"#),
             violation(
@@ -165,22 +165,22 @@ struct LegacyParameterTests {
                     + "NE, LE, BEGINS_WITH, GE, CONTAINS]"
             )
         ),
-        Refusal(
+        Rejection(
             .deleteItem,
             update(#""ConditionalOperator":"OR""#),
             counted("ConditionalOperator cannot be used without Filter or Expected")
         ),
-        Refusal(
+        Rejection(
             .putItem,
             put(#""ConditionalOperator":"AND","Expected":{"a":{"Exists":false}}"#),
             counted(onlyForTwo)
         ),
-        Refusal(
+        Rejection(
             .putItem,
             put(#""ConditionalOperator":"XOR","Expected":{"a":{"Exists":false}}"#),
             counted("Failed to satisfy constraint: Member must satisfy enum value set: [ALL, OR]")
         ),
-        Refusal(
+        Rejection(
             .query,
             query(
                 #""ConditionalOperator":"XOR","Select":"BOGUS","#
@@ -188,26 +188,26 @@ struct LegacyParameterTests {
             ),
             onlyForTwo
         ),
-        Refusal(
+        Rejection(
             .scan,
             #"{"TableName":"tab","ConditionalOperator":"AND","FilterExpression":"a = b"}"#,
             "Can not use both expression and non-expression parameters in the same request: "
                 + "Non-expression parameters: {ConditionalOperator} "
                 + "Expression parameters: {FilterExpression}"
         ),
-        Refusal(
+        Rejection(
             .scan,
             #"{"TableName":"tab","ConditionalOperator":"AND","ScanFilter":{}}"#,
             "ConditionalOperator cannot be used without Filter or Expected"
         ),
-        Refusal(
+        Rejection(
             .updateItem,
             update(#""AttributeUpdates":{"a":{"Action":"PUT"}}"#),
             counted(
                 invalid + "Only DELETE action is allowed when no attribute value is specified"
             )
         ),
-        Refusal(
+        Rejection(
             .updateItem,
             update(#""AttributeUpdates":{"a":{"Action":"SET","Value":{"N":"1"}}}"#),
             violation(
@@ -216,41 +216,41 @@ struct LegacyParameterTests {
                 "satisfy enum value set: [ADD, PUT, DELETE]"
             )
         ),
-        Refusal(
+        Rejection(
             .updateItem,
             update(#""AttributeUpdates":{"a":{"Value":{"SS":[]}}}"#),
             counted(invalid + "An string set  may not be empty")
         ),
-        Refusal(
+        Rejection(
             .query,
             #"{"TableName":"tab","KeyConditions":{"a":{}}}"#,
             violation(nil, "keyConditions.a.member.comparisonOperator", "not be null")
         ),
-        Refusal(
+        Rejection(
             .query,
             query(#""QueryFilter":{"a":{"ComparisonOperator":"EQ"}}"#),
             invalid + "Invalid number of argument(s) for the EQ ComparisonOperator"
         ),
-        Refusal(
+        Rejection(
             .query,
             query(#""AttributesToGet":["a"],"FilterExpression":"x""#),
             "Can not use both expression and non-expression parameters in the same request: "
                 + "Non-expression parameters: {AttributesToGet} "
                 + "Expression parameters: {FilterExpression}"
         ),
-        Refusal(
+        Rejection(
             .query,
             query(#""KeyConditionExpression":"x""#),
             "Can not use both expression and non-expression parameters in the same request: "
                 + "Non-expression parameters: {KeyConditions} "
                 + "Expression parameters: {KeyConditionExpression}"
         ),
-        Refusal(
+        Rejection(
             .query,
             query(#""AttributesToGet":["a"],"Select":"COUNT""#),
             counted("Cannot specify the AttributesToGet when choosing to get only the Count")
         ),
-        Refusal(
+        Rejection(
             .scan,
             #"{"TableName":"tab","AttributesToGet":["a","a"]}"#,
             invalid + "Duplicate value in attribute name: a"
@@ -258,8 +258,8 @@ struct LegacyParameterTests {
     ]
 
     @Test("what is refused", arguments: refused)
-    func refuses(refusal: Refusal) {
-        #expect(fault(refusal.name, refusal.json) == .validation(refusal.message))
+    func rejects(rejection: Rejection) {
+        #expect(fault(rejection.name, rejection.json) == .validation(rejection.message))
     }
 
     @Test("a request cut anywhere is no JSON, and none traps")

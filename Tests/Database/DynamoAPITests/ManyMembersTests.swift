@@ -93,12 +93,12 @@ import Testing
         and end: String,
         _ member: (Int) -> String
     ) {
-        func refusal(_ count: Int) -> ServiceError? {
+        func rejection(_ count: Int) -> ServiceError? {
             let members = (0..<count).map(member).joined(separator: ",")
             return fault(operation, #"{"TableName":"tab",\#(start)\#(members)\#(end)}"#)
         }
-        #expect(refusal(count) == nil)
-        #expect(refusal(count + 1)?.message.contains("Too many") == true)
+        #expect(rejection(count) == nil)
+        #expect(rejection(count + 1)?.message.contains("Too many") == true)
     }
 
     @Test func conditions() {

@@ -16,7 +16,7 @@ import Testing
         .remove,
         region: "us-east-1",
         sequence: 5,
-        stamp: .zero,
+        timestamp: .zero,
         at: WallTime(nanoseconds: 2_500_000_000),
         .newAndOldImages,
         key: Item(["pk": "a"]),
@@ -58,7 +58,7 @@ import Testing
     @Test("a filter sees every value that the function receives") func filters() throws {
         let event = FunctionEvent.changes([Self.change], Self.shard, nil).encoded(Self.source)
         let record = try #require(try JSONValue(parsing: event).list("Records").first)
-        let tree = Self.change.tree(sourceARN: Self.source.arn)
+        let tree = Self.change.filterRecord(sourceARN: Self.source.arn)
         func matches(_ pattern: JSONValue) throws -> Bool {
             let text = String(decoding: pattern.serialized(), as: UTF8.self)
             let criteria: JSONValue = ["Filters": [["Pattern": .string(text)]]]
@@ -82,8 +82,8 @@ import Testing
         ]
     )
     func printed(line: String, succeeds: Bool) {
-        let answer = FunctionAnswer(printed: Array(line.utf8))
-        #expect((answer == .done(failures: [], state: nil)) == succeeds)
+        let response = FunctionResponse(printed: Array(line.utf8))
+        #expect((response == .done(failures: [], state: nil)) == succeeds)
     }
 
     @Test(

@@ -7,9 +7,9 @@ import Testing
 @Suite("Operations: what is decoded") struct OperationDecoderTests {
     @Test("targets name operations; others are unknown, and the message names them")
     func targets() throws {
-        for operation in Registry.all {
+        for operation in OperationRegistry.all {
             let target = bytes(operation.target)
-            #expect(Registry.operation(target: target[...]) == operation)
+            #expect(OperationRegistry.operation(target: target[...]) == operation)
         }
         for (target, expected) in [
             ("", "names no operation"), ("DynamoDB_20120810.", "no operation DynamoDB_20120810."),
@@ -47,15 +47,15 @@ import Testing
                 + #""ReturnItemCollectionMetrics":"SIZE","Unknown":[{}],"IndexName":7}"#
         )
         var expected = ItemWrite(table: "tab", action: .put(Item(["k": "v"])))
-        expected.terms.returnsCollectionSize = true
-        expected.terms.condition = bytes("#a = :b")
-        expected.terms.bindings = ExpressionBindings(
+        expected.options.returnsCollectionSize = true
+        expected.options.condition = bytes("#a = :b")
+        expected.options.bindings = ExpressionBindings(
             names: [NameBinding(placeholder: bytes("#a"), name: bytes("na\u{EF}ve"))],
             values: [ValueBinding(placeholder: bytes(":b"), value: [1])]
         )
-        expected.terms.returnValues = .allOld
-        expected.terms.returnsItemOnConditionFailure = true
-        expected.terms.returnConsumedCapacity = .indexes
+        expected.options.returnValues = .allOld
+        expected.options.returnsItemOnConditionFailure = true
+        expected.options.returnConsumedCapacity = .indexes
         #expect(operation == .write(expected))
     }
 
@@ -83,8 +83,8 @@ import Testing
         let key = Item(["k": 1])
         let action = ItemWrite.Action.update(key: key, bytes("SET a = :v"))
         var update = ItemWrite(table: "tab", action: action)
-        update.terms.bindings.values = [ValueBinding(placeholder: bytes(":v"), value: "x")]
-        update.terms.returnValues = .updatedNew
+        update.options.bindings.values = [ValueBinding(placeholder: bytes(":v"), value: "x")]
+        update.options.returnValues = .updatedNew
         #expect(
             try decode(
                 .updateItem,
@@ -243,7 +243,7 @@ import Testing
     }
 
     @Test("operations that every node answers alike") func constants() throws {
-        for (operation, answer) in [
+        for (operation, response) in [
             (
                 ServiceOperation.describeLimits,
                 #"{"AccountMaxReadCapacityUnits":80000,"AccountMaxWriteCapacityUnits":80000,"#
@@ -261,7 +261,7 @@ import Testing
                 in: bytes("{}"),
                 at: ServiceEndpoint(region: "us-east-1", address: "127.0.0.1:8001")
             )
-            #expect(found == .answered(.written(bytes(answer))))
+            #expect(found == .immediate(.preencoded(bytes(response))))
         }
     }
 

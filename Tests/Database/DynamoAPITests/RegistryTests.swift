@@ -6,16 +6,16 @@ import Testing
 struct RegistryTests {
     @Test("has 62 operations of DynamoDB and 4 of Streams, each once")
     func complete() {
-        let dynamo = Registry.all.filter { $0.api != .lambda }.map(\.name)
+        let dynamo = OperationRegistry.all.filter { $0.api != .lambda }.map(\.name)
         #expect(dynamo.count == 66 && Set(dynamo).count == 66)
-        #expect(Registry.all.filter { $0.api == .streams }.count == 4)
-        #expect(Set(Registry.all.map(\.target)).count == Registry.all.count)
+        #expect(OperationRegistry.all.filter { $0.api == .streams }.count == 4)
+        #expect(Set(OperationRegistry.all.map(\.target)).count == OperationRegistry.all.count)
     }
 
     @Test("an operation that reads or writes items says how its capacity is counted")
     func capacity() {
-        for operation in Registry.all {
-            #expect((operation.capacity == .none) == (operation.need == .control))
+        for operation in OperationRegistry.all {
+            #expect((operation.capacity == .none) == (operation.accessKind == .control))
         }
     }
 
@@ -27,6 +27,6 @@ struct RegistryTests {
             contentsOf: root.appending(path: "docs/reference/operations.md"),
             encoding: .utf8
         )
-        #expect(page.hasPrefix(Registry.markdown + "\n## DAX\n"))
+        #expect(page.hasPrefix(OperationRegistry.markdown + "\n## DAX\n"))
     }
 }

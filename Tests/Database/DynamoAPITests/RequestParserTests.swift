@@ -146,11 +146,11 @@ import Testing
         #expect(text(relayed) == expected)
         #expect(RequestStream(relayed, .whole).requests.count == 1)
         var asking: [UInt8] = []
-        parser.appendRelayed(request, tellsVersions: true, to: &asking)
+        parser.appendRelayed(request, requestsVersions: true, to: &asking)
         var node = RequestParser()
         node.append(asking)
-        #expect(try node.next()?.tellsVersions == true)
-        #expect(!request.tellsVersions)
+        #expect(try node.next()?.requestsVersions == true)
+        #expect(!request.requestsVersions)
     }
 
     @Test("an HTTP/1.0 request without a host gets one, and an empty host stays")

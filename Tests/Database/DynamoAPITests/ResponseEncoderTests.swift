@@ -21,7 +21,7 @@ import Testing
                 + #""CapacityUnits":0.5}}"#
         )
         #expect(self.json(.itemChanged(ItemChangedResponse())) == "{}")
-        let told = ConsumedCapacity(table: "tab", halfUnits: 4, tellsTableApart: true)
+        let told = ConsumedCapacity(table: "tab", halfUnits: 4, reportsTableShare: true)
         #expect(
             self.json(.itemChanged(ItemChangedResponse(attributes: Item(), consumed: told)))
                 == #"{"Attributes":{},"ConsumedCapacity":{"TableName":"tab","CapacityUnits":2.0,"#
@@ -61,11 +61,11 @@ import Testing
             unprocessed: [table],
             consumed: [Self.consumed]
         )
-        let answer = try JSONValue(parsing: ResponseEncoder.encode(.batchGetItem(get)))
-        #expect(answer["Responses"] == ["tab": [["k": ["N": "1"]]]])
-        #expect(answer["ConsumedCapacity"]?.array?.count == 1)
+        let response = try JSONValue(parsing: ResponseEncoder.encode(.batchGetItem(get)))
+        #expect(response["Responses"] == ["tab": [["k": ["N": "1"]]]])
+        #expect(response["ConsumedCapacity"]?.array?.count == 1)
         let again = JSONValue.object([
-            .init("RequestItems", try #require(answer["UnprocessedKeys"]))
+            .init("RequestItems", try #require(response["UnprocessedKeys"]))
         ])
         #expect(
             try decode(.batchGetItem, text(again.serialized()))
@@ -95,7 +95,7 @@ import Testing
 
     @Test("transactions") func transactions() {
         #expect(self.json(.transactWriteItems(TransactWriteItemsResponse())) == "{}")
-        var written = ConsumedCapacity(table: "tab", halfUnits: 8, tellsTableApart: true)
+        var written = ConsumedCapacity(table: "tab", halfUnits: 8, reportsTableShare: true)
         written.kind = .write
         written.tableHalfUnits = 4
         written.locals = [IndexCapacity(index: "near", halfUnits: 2)]
@@ -177,7 +177,7 @@ import Testing
         var replica = ReplicaDescription(region: "us-east-1", status: .creating)
         replica.progressPercent = 40
         table.replicas = [ReplicaDescription(region: "eu-west-1", status: .active), replica]
-        let answer = try JSONValue(parsing: ResponseEncoder.encode(.table(table)))
+        let response = try JSONValue(parsing: ResponseEncoder.encode(.table(table)))
         let arn = "arn:aws:dynamodb:eu-west-1:000000000000:table/tab"
         let expected: JSONValue = [
             "AttributeDefinitions": [
@@ -213,7 +213,7 @@ import Testing
                 ]
             ],
         ]
-        #expect(answer["Table"] == expected)
+        #expect(response["Table"] == expected)
         let changed = try JSONValue(parsing: ResponseEncoder.encode(.tableChanged(table)))
         #expect(changed["TableDescription"] == expected)
     }
@@ -258,8 +258,8 @@ import Testing
             schema: KeySchema(partitionKey: KeyAttribute(name: bytes("p"), type: .string))
         )
         table.stream = StreamDescription(view: .keysOnly, enabledAt: time)
-        let answer = try JSONValue(parsing: ResponseEncoder.encode(.table(table)))
-        #expect(answer["Table"]?["LatestStreamLabel"]?.string == example.text)
+        let response = try JSONValue(parsing: ResponseEncoder.encode(.table(table)))
+        #expect(response["Table"]?["LatestStreamLabel"]?.string == example.text)
     }
 
     @Test("names of tables") func names() {

@@ -12,7 +12,7 @@ private struct ResponseStream: Equatable {
         var status: Int
         var body: String
         var keepsAlive: Bool
-        var stamp: String
+        var timestamp: String
     }
 
     var responses: [Facts] = []
@@ -36,7 +36,7 @@ private struct ResponseStream: Equatable {
                 status: response.status,
                 body: text(bytes[response.body]),
                 keepsAlive: response.keepsAlive,
-                stamp: text(bytes[response.stamp])
+                timestamp: text(bytes[response.timestamp])
             )
         )
     }
@@ -48,21 +48,21 @@ private struct ResponseStream: Equatable {
         var writer = ResponseWriter(seed: 1)
         var out: [UInt8] = []
         let body = bytes("{\"Count\":1}")
-        let note = VersionNote(
-            stamp: Stamp(time: 17, region: RegionID(2)),
+        let note = ItemVersionInfo(
+            timestamp: HybridTimestamp(time: 17, region: RegionID(2)),
             write: bytes("w1"),
-            previousStamp: Stamp(time: 16, region: RegionID(0)),
+            previousTimestamp: HybridTimestamp(time: 16, region: RegionID(0)),
             previousWrite: bytes("ends\r\nthe: line")
         )
-        let fields = VersionFields.lines(of: note)
+        let fields = VersionHeaders.lines(of: note)
         writer.append(ResponseHead(status: 200), body: body, fields: fields, to: &out)
         var parser = ResponseParser()
         parser.append(out)
         let response = try #require(try parser.next())
         #expect(response.status == 200 && response.keepsAlive)
-        #expect(text(parser.bytes[response.stamp]) == "17.2")
+        #expect(text(parser.bytes[response.timestamp]) == "17.2")
         #expect(text(parser.bytes[response.write]) == "w1")
-        #expect(text(parser.bytes[response.previousStamp]) == "16.0")
+        #expect(text(parser.bytes[response.previousTimestamp]) == "16.0")
         #expect(response.previousWrite.isEmpty, "what would end the line is left out")
         #expect(text(parser.bytes[response.contentType]) == "application/x-amz-json-1.0")
         #expect(Array(parser.bytes[response.body]) == body)
@@ -79,40 +79,40 @@ private struct ResponseStream: Equatable {
     }
 
     @Test("a transaction tells of all its versions in one line") func versions() throws {
-        let stamp = Stamp(time: .max, region: RegionID(2))
+        let timestamp = HybridTimestamp(time: .max, region: RegionID(2))
         let notes = [
-            VersionNote(stamp: stamp, write: bytes("w1"), previousStamp: .zero),
-            VersionNote(),
-            VersionNote(write: bytes("-"), previousWrite: bytes("a,b/c%d e\r\né")),
-            VersionNote(write: [], previousWrite: Array(repeating: 0x78, count: 257)),
+            ItemVersionInfo(timestamp: timestamp, write: bytes("w1"), previousTimestamp: .zero),
+            ItemVersionInfo(),
+            ItemVersionInfo(write: bytes("-"), previousWrite: bytes("a,b/c%d e\r\né")),
+            ItemVersionInfo(write: [], previousWrite: Array(repeating: 0x78, count: 257)),
         ]
         let last = "\(UInt64.max).2"
         let entries = [
-            VersionEntry(stamp: bytes(last), write: bytes("w1"), previousStamp: bytes("0.0")),
-            VersionEntry(),
-            VersionEntry(write: bytes("-"), previousWrite: bytes("a,b/c%d e\r\né")),
-            VersionEntry(),
+            VersionHeaderEntry(timestamp: bytes(last), write: bytes("w1"), previousTimestamp: bytes("0.0")),
+            VersionHeaderEntry(),
+            VersionHeaderEntry(write: bytes("-"), previousWrite: bytes("a,b/c%d e\r\né")),
+            VersionHeaderEntry(),
         ]
-        let answers = [
-            VersionFields.lines(
-                of: .transactWriteItems(TransactWriteItemsResponse(notes: notes)),
+        let responses = [
+            VersionHeaders.lines(
+                of: .transactWriteItems(TransactWriteItemsResponse(versions: notes)),
                 nil
             ),
-            VersionFields.lines(
-                of: .transactGetItems(TransactGetItemsResponse(items: [], notes: notes)),
+            VersionHeaders.lines(
+                of: .transactGetItems(TransactGetItemsResponse(items: [], versions: notes)),
                 nil
             ),
-            VersionFields.lines(
+            VersionHeaders.lines(
                 of: .transactionCancelled(
                     notes.map { note in
                         var reason = CancellationReason.none
-                        reason.note = note == VersionNote() ? nil : note
+                        reason.version = note == ItemVersionInfo() ? nil : note
                         return reason
                     }
                 )
             ),
         ]
-        for fields in answers {
+        for fields in responses {
             #expect(
                 text(fields)
                     == "\r\nx-atoll-versions: \(last)/w1/0.0/-,-/-/-/-,"
@@ -124,41 +124,41 @@ private struct ResponseStream: Equatable {
             var parser = ResponseParser()
             parser.append(out)
             let response = try #require(try parser.next())
-            #expect(VersionFields.entries(in: parser.bytes[response.versions]) == entries)
+            #expect(VersionHeaders.entries(in: parser.bytes[response.versions]) == entries)
         }
         for malformed in [
             "", "1.0/w/-", "1.0/w/-/-/-", "-/-/-/-,", "-/%2/-/-", "-/%zz/-/-", "-//-/-",
         ] {
-            #expect(VersionFields.entries(in: bytes(malformed)[...]) == nil, "\(malformed)")
+            #expect(VersionHeaders.entries(in: bytes(malformed)[...]) == nil, "\(malformed)")
         }
-        #expect(VersionFields.lines(of: .transactionCancelled([.none])).isEmpty)
+        #expect(VersionHeaders.lines(of: .transactionCancelled([.none])).isEmpty)
     }
 
     @Test("100 actions fit into a head, with names if these are short") func longVersions() throws {
         for (count, isNamed) in [(36, true), (256, false)] {
-            let stamp = Stamp(time: .max, region: RegionID(.max))
+            let timestamp = HybridTimestamp(time: .max, region: RegionID(.max))
             let write = [UInt8](repeating: 0x2C, count: count / 3)
-            let note = VersionNote(
-                stamp: stamp,
+            let note = ItemVersionInfo(
+                timestamp: timestamp,
                 write: write,
-                previousStamp: stamp,
+                previousTimestamp: timestamp,
                 previousWrite: write
             )
             let notes = Array(repeating: note, count: 100)
             var writer = ResponseWriter(seed: 1)
             var out: [UInt8] = []
-            let answer = OperationResponse.transactWriteItems(
-                TransactWriteItemsResponse(notes: notes)
+            let reply = OperationResponse.transactWriteItems(
+                TransactWriteItemsResponse(versions: notes)
             )
-            let fields = VersionFields.lines(of: answer, nil)
+            let fields = VersionHeaders.lines(of: reply, nil)
             writer.append(ResponseHead(status: 200), body: [], fields: fields, to: &out)
             var parser = ResponseParser()
             parser.append(out)
             let response = try #require(try parser.next())
             let entries = try #require(
-                VersionFields.entries(in: parser.bytes[response.versions])
+                VersionHeaders.entries(in: parser.bytes[response.versions])
             )
-            #expect(entries.count == 100 && entries.allSatisfy { !$0.stamp.isEmpty })
+            #expect(entries.count == 100 && entries.allSatisfy { !$0.timestamp.isEmpty })
             #expect(entries.allSatisfy { $0.write == (isNamed ? write : []) })
         }
     }
@@ -189,7 +189,7 @@ private struct ResponseStream: Equatable {
         }
     }
 
-    @Test("a body that is too large is refused without another one") func refusesSilently() {
+    @Test("a body that is too large is refused without another one") func rejectsSilently() {
         var writer = ResponseWriter(seed: 1)
         var out: [UInt8] = []
         writer.append(HTTPError.bodyTooLarge, to: &out)
@@ -220,7 +220,7 @@ private struct ResponseStream: Equatable {
         #expect(whole.responses.map(\.status) == [200, 503, 204, 304, 200])
         #expect(whole.responses.map(\.body) == ["hi", "abcde", "", "", ""])
         #expect(whole.responses.map(\.keepsAlive) == [true, true, true, true, false])
-        #expect(whole.responses[0].stamp == "s")
+        #expect(whole.responses[0].timestamp == "s")
         #expect(ResponseStream(input, .everyByte) == whole)
         for index in input.indices { #expect(ResponseStream(input, .at(index)) == whole) }
     }
@@ -233,10 +233,10 @@ private struct ResponseStream: Equatable {
         #expect(ResponseStream(cut, .whole) == ResponseStream([], .whole))
     }
 
-    @Test("the answer to HEAD has no body") func answersHead() throws {
+    @Test("the answer to HEAD has no body") func responsesHead() throws {
         var parser = ResponseParser()
         parser.append(bytes("HTTP/1.1 200 OK\r\nContent-Length: 5\r\n\r\n"))
-        let response = try #require(try parser.next(answersHead: true))
+        let response = try #require(try parser.next(isHeadResponse: true))
         #expect(response.body.isEmpty && parser.isIdle)
     }
 
@@ -264,7 +264,7 @@ private struct ResponseStream: Equatable {
             Example("HTTP/1.0 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n", .badTransferEncoding),
         ]
     )
-    func refuses(example: Example<HTTPError>) {
+    func rejects(example: Example<HTTPError>) {
         #expect(ResponseStream(bytes(example.text), .whole).error == example.outcome)
         #expect(ResponseStream(bytes(example.text), .everyByte).error == example.outcome)
     }
@@ -287,7 +287,7 @@ private struct ResponseStream: Equatable {
         #expect(read.responses.map(\.status) == [400])
         #expect(read.responses.map(\.body) == ["{}"])
         #expect(read.responses.map(\.keepsAlive) == [true])
-        #expect(read.responses.map(\.stamp) == ["x"])
+        #expect(read.responses.map(\.timestamp) == ["x"])
         #expect(text(relayed).contains(text(parser.bytes[response.requestID])))
     }
 
@@ -297,18 +297,18 @@ private struct ResponseStream: Equatable {
             + [UInt8](repeating: 0x78, count: 390_000)
         let small = bytes("HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nhi")
         var parser = ResponseParser()
-        for answer in [large, large, small, large, small, small] {
+        for reply in [large, large, small, large, small, small] {
             // As a gateway does: asked once an answer, and not again before the next has begun.
-            for piece in Cut.random(SplitMix64(seed: 5), max: 65_536).pieces(of: answer) {
+            for piece in Cut.random(SplitMix64(seed: 5), max: 65_536).pieces(of: reply) {
                 parser.append(piece)
                 guard let response = try parser.next() else { continue }
-                #expect(parser.bytes[response.body].count == answer.count - response.head.count)
+                #expect(parser.bytes[response.body].count == reply.count - response.head.count)
             }
-            #expect(parser.bytes.count == answer.count)
+            #expect(parser.bytes.count == reply.count)
         }
         parser.append(large)
         #expect(try parser.next() != nil)
-        parser.forget()
+        parser.discardResponse()
         #expect(parser.isIdle && parser.bytes.capacity <= 16_384)
     }
 

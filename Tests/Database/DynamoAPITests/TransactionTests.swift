@@ -174,10 +174,10 @@ private func names(_ members: String) -> String { #","ExpressionAttributeNames":
             action: .put(Item(["pk": "a"])),
             condition: bytes("#a = :v")
         )
-        first.terms.bindings = bindings
-        first.terms.returnsItemOnConditionFailure = true
+        first.options.bindings = bindings
+        first.options.returnsItemOnConditionFailure = true
         var second = ItemWrite(table: "tab", action: .update(key: key, bytes("SET #a = :v")))
-        second.terms.bindings = bindings
+        second.options.bindings = bindings
         var expected = TransactWriteItemsRequest(
             actions: [
                 first, second, ItemWrite(table: "tab", action: .delete(key: key)),

@@ -19,7 +19,7 @@ import Testing
             .insert,
             region: "us-east-1",
             sequence: 5,
-            stamp: .zero,
+            timestamp: .zero,
             at: WallTime(nanoseconds: 2_000_000_000),
             .newImage,
             key: Item(["pk": "a"]),
@@ -73,10 +73,10 @@ import Testing
                 .failed("KeyError: no")
             ),
             ("Traceback", .failed("the function's response is not JSON")),
-        ] as [(String, FunctionAnswer)]
+        ] as [(String, FunctionResponse)]
     )
-    func answers(text: String, answer: FunctionAnswer) {
-        #expect(FunctionAnswer(returned: Array(text.utf8)) == answer)
+    func responses(text: String, response: FunctionResponse) {
+        #expect(FunctionResponse(returned: Array(text.utf8)) == response)
     }
 
     @Test(
@@ -113,7 +113,7 @@ import Testing
         guard case .table(.trigger(.update(_, let changes))) = operation,
             case .filters(let patterns)? = changes.first
         else { throw NoFilter() }
-        let tree = self.change(7).tree(sourceARN: self.source.arn)
+        let tree = self.change(7).filterRecord(sourceARN: self.source.arn)
         #expect(patterns.map { $0.matches(tree) } == [matches])
     }
 
@@ -146,7 +146,7 @@ import Testing
             )
         )
         let request = try #require(try parser.next())
-        let read = try TriggerPath.request(request, parser.bytes)
+        let read = try LambdaRESTRouter.translate(request, parser.bytes)
         let target = String(decoding: read.bytes[read.target], as: UTF8.self)
         #expect(target == ServiceOperation.updateEventSourceMapping.target)
         let body = try JSONValue(parsing: Array(read.bytes[read.body]))

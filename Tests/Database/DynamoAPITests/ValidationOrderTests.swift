@@ -22,19 +22,19 @@ struct ValidationOrderTests {
         #""ReturnConsumedCapacity":"INVALID","ReturnItemCollectionMetrics":"INVALID","#
         + #""ReturnValues":"INVALID""#
 
-    static let captured: [Refusal] = [
-        Refusal(
+    static let captured: [Rejection] = [
+        Rejection(
             .putItem,
             #"{"Item":{"pk":{"S":"test"}}}"#,
             "1 validation error detected: Value null at 'tableName' failed to satisfy constraint: "
                 + "Member must not be null"
         ),
-        Refusal(.putItem, #"{"TableName":"","Item":{"pk":{"S":"t"}}}"#, emptyName),
-        Refusal(.putItem, #"{"TableName":"","Item":{}}"#, emptyName),
-        Refusal(.putItem, #"{"TableName":"","ReturnValues":"INVALID","Item":{}}"#, emptyName),
-        Refusal(.deleteItem, #"{"TableName":"","Key":{}}"#, emptyName),
-        Refusal(.updateItem, #"{"TableName":"","Key":{}}"#, emptyName),
-        Refusal(
+        Rejection(.putItem, #"{"TableName":"","Item":{"pk":{"S":"t"}}}"#, emptyName),
+        Rejection(.putItem, #"{"TableName":"","Item":{}}"#, emptyName),
+        Rejection(.putItem, #"{"TableName":"","ReturnValues":"INVALID","Item":{}}"#, emptyName),
+        Rejection(.deleteItem, #"{"TableName":"","Key":{}}"#, emptyName),
+        Rejection(.updateItem, #"{"TableName":"","Key":{}}"#, emptyName),
+        Rejection(
             .putItem,
             #"{"TableName":"\#(String(repeating: "a", count: 256))","Item":{}}"#,
             violation(
@@ -43,7 +43,7 @@ struct ValidationOrderTests {
                 "have length less than or equal to 255"
             )
         ),
-        Refusal(
+        Rejection(
             .putItem,
             #"{"TableName":"bad table!@#","Item":{},"ReturnValues":"INVALID"}"#,
             violation(
@@ -52,30 +52,30 @@ struct ValidationOrderTests {
                 "satisfy regular expression pattern: [a-zA-Z0-9_.-]+"
             )
         ),
-        Refusal(
+        Rejection(
             .putItem,
             #"{"TableName":"valid","Item":{"pk":{"S":"t"}},"# + threeBad + "}",
             "3 validation errors detected: \(badCapacity); \(badEnum); "
                 + "ReturnItemCollectionMetrics can only be SIZE or NONE"
         ),
-        Refusal(
+        Rejection(
             .deleteItem,
             #"{"TableName":"valid","Key":{"pk":{"S":"t"}},"ReturnValues":"INVALID","#
                 + #""ReturnConsumedCapacity":"INVALID"}"#,
             "2 validation errors detected: \(badCapacity); \(badEnum)"
         ),
-        Refusal(
+        Rejection(
             .updateItem,
             #"{"TableName":"valid","Key":{"pk":{"S":"t"}},"# + threeBad + "}",
             "1 validation error detected: " + badEnum
         ),
-        Refusal(
+        Rejection(
             .putItem,
             #"{"TableName":"valid","Item":{"pk":{"S":"t"},"bad":{"SS":["a","a"]}}}"#,
             #"1 validation error detected: One or more parameter values were invalid: Input "#
                 + #"collection ["a", "a"] contains duplicates."#
         ),
-        Refusal(
+        Rejection(
             .putItem,
             #"{"TableName":"valid","Item":{"pk":{"S":"t"}},"Expected":{"pk":{"Exists":false}},"#
                 + #""ConditionExpression":"attribute_not_exists(pk)"}"#,
@@ -83,14 +83,14 @@ struct ValidationOrderTests {
                 + "parameters in the same request: Non-expression parameters: {Expected} "
                 + "Expression parameters: {ConditionExpression}"
         ),
-        Refusal(
+        Rejection(
             .updateItem,
             #"{"TableName":"valid","Key":{"pk":{"S":"t"}},"UpdateExpression":"SET a = :deep","#
                 + #""ExpressionAttributeValues":{":deep":\#(nested)}}"#,
             "1 validation error detected: Nesting Levels have exceeded supported limits: "
                 + "Attributes in the item have nested levels beyond supported limit"
         ),
-        Refusal(
+        Rejection(
             .batchGetItem,
             #"{"RequestItems":{"tab":{"Keys":[\#(keys)]}}}"#,
             "1 validation error detected: Value at 'RequestItems.tab.member.Keys' failed to "
@@ -104,8 +104,8 @@ struct ValidationOrderTests {
     static let keys = (0...100).map { #"{"pk":{"S":"\#($0)"}}"# }.joined(separator: ",")
 
     @Test("as captured", arguments: captured)
-    func asCaptured(refusal: Refusal) {
-        #expect(fault(refusal.name, refusal.json) == .validation(refusal.message))
+    func asCaptured(rejection: Rejection) {
+        #expect(fault(rejection.name, rejection.json) == .validation(rejection.message))
     }
 
     @Test("types first, then the model's constraints, then how members go together, then values")

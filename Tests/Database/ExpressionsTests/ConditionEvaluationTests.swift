@@ -134,7 +134,7 @@ struct ConditionEvaluationTests {
             &substitutions
         )
         #expect(
-            refusal { () throws(ExpressionError) in
+            rejection { () throws(ExpressionError) in
                 try filter.checkQueryFilter(
                     keys: schema.attributes,
                     parameter: "Filter Expression"
@@ -147,7 +147,7 @@ struct ConditionEvaluationTests {
         )
         let nested = try ConditionExpression(parsing: bytes("pk.a = :s"), &substitutions)
         #expect(
-            refusal { () throws(ExpressionError) in try nested.check(schema: schema) }
+            rejection { () throws(ExpressionError) in try nested.check(schema: schema) }
                 == """
                 Key attributes must be scalars; list random access '[]' and map lookup '.' \
                 are not allowed: Key: pk

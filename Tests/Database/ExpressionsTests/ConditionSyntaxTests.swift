@@ -6,7 +6,7 @@ import Testing
 struct ConditionSyntaxTests {
     private func message(_ text: String, kind: ExpressionKind = .condition) throws -> String {
         var substitutions = try samples()
-        return refusal { () throws(ExpressionError) in
+        return rejection { () throws(ExpressionError) in
             try ConditionExpression(parsing: bytes(text), kind: kind, &substitutions)
         }
     }
@@ -305,7 +305,7 @@ struct ConditionSyntaxTests {
 struct ConditionLimitTests {
     private func message(_ text: String) throws -> String {
         var substitutions = try samples()
-        return refusal { () throws(ExpressionError) in
+        return rejection { () throws(ExpressionError) in
             try ConditionExpression(parsing: bytes(text), &substitutions)
         }
     }
@@ -330,14 +330,14 @@ struct ConditionLimitTests {
             Array(repeating: "a=:n", count: count).joined(separator: " OR ")
         }
         #expect(try self.message(text(150)).hasPrefix("accepted"))
-        let refusal =
+        let rejection =
             """
             Invalid ConditionExpression: The expression contains too many operators; operator \
             count: 301
             """
-        #expect(try self.message("NOT NOT " + text(150)) == refusal)
+        #expect(try self.message("NOT NOT " + text(150)) == rejection)
         #expect(try self.message("NOT " + text(150)).hasPrefix("accepted"))
-        #expect(try self.message(text(400)) == refusal)
+        #expect(try self.message(text(400)) == rejection)
     }
 
     @Test("IN takes 100 operands")

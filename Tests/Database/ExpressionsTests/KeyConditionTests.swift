@@ -231,7 +231,7 @@ struct KeyConditionTests {
     )
     func refused(example: Example<String>) {
         #expect(
-            refusal { () throws(ExpressionError) in try self.range(example.text, Self.pair) }
+            rejection { () throws(ExpressionError) in try self.range(example.text, Self.pair) }
                 == example.outcome
         )
     }
@@ -239,7 +239,7 @@ struct KeyConditionTests {
     @Test("a table without a sort key takes no second condition")
     func noSortKey() {
         #expect(
-            refusal { () throws(ExpressionError) in
+            rejection { () throws(ExpressionError) in
                 try self.range("pk = :s AND sk = :n", Self.single)
             } == "Query key condition not supported"
         )

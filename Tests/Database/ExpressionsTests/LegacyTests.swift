@@ -192,8 +192,8 @@ struct LegacyConditionTests {
     ]
 
     @Test("values that an operator does not take", arguments: refused)
-    func refuses(condition: LegacyCondition, message: String) {
-        #expect(refusal { () throws(ExpressionError) in try condition.check() } == message)
+    func rejects(condition: LegacyCondition, message: String) {
+        #expect(rejection { () throws(ExpressionError) in try condition.check() } == message)
     }
 }
 
@@ -246,7 +246,7 @@ struct LegacyUpdateTests {
             self.entry("s", .delete, .stringSet([bytes("a")])),
         ] {
             let update = try #require(UpdateExpression([update]))
-            let message = refusal { () throws(ExpressionError) in
+            let message = rejection { () throws(ExpressionError) in
                 try update.apply(to: Item(["s": "text"]), key: Item())
             }
             #expect(message == "Type mismatch for attribute to update")
@@ -254,9 +254,9 @@ struct LegacyUpdateTests {
     }
 
     @Test("what an action does not go with")
-    func refuses() {
+    func rejects() {
         func message(_ update: LegacyUpdate) -> String {
-            refusal { () throws(ExpressionError) in try update.check() }
+            rejection { () throws(ExpressionError) in try update.check() }
         }
         let invalid = "One or more parameter values were invalid: "
         #expect(
@@ -304,7 +304,7 @@ struct LegacyReadTests {
     }
 
     private func resolve(_ conditions: [LegacyCondition]) -> String {
-        refusal { () throws(ExpressionError) in
+        rejection { () throws(ExpressionError) in
             try KeyConditionExpression(conditions).resolved(schema: Self.schema)
         }
     }
@@ -320,7 +320,7 @@ struct LegacyReadTests {
     }
 
     @Test("what is no key condition")
-    func refuses() {
+    func rejects() {
         let equal = condition("p", .equal, ["x"])
         #expect(
             self.resolve([equal, condition("s", .notEqual, [1])])

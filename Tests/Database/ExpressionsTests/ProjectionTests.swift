@@ -93,7 +93,7 @@ struct ProjectionTests {
     )
     func refused(example: Example<String>) {
         #expect(
-            refusal { () throws(ExpressionError) in try self.projected(example.text) }
+            rejection { () throws(ExpressionError) in try self.projected(example.text) }
                 == "Invalid ProjectionExpression: " + example.outcome
         )
     }
@@ -103,7 +103,7 @@ struct ProjectionTests {
         let many = (0..<200).map { "p\($0)" }.joined(separator: ",")
         #expect(throws: Never.self) { try self.projected(many) }
         #expect(
-            refusal { () throws(ExpressionError) in try self.projected(many + ",p7.x") }
+            rejection { () throws(ExpressionError) in try self.projected(many + ",p7.x") }
                 == """
                 Invalid ProjectionExpression: Two document paths overlap with each other; \
                 must remove or rewrite one of these paths; path one: [p7], path two: [p7, \
@@ -111,7 +111,7 @@ struct ProjectionTests {
                 """
         )
         #expect(
-            refusal { () throws(ExpressionError) in try self.projected("q.a," + many + ",q[0]") }
+            rejection { () throws(ExpressionError) in try self.projected("q.a," + many + ",q[0]") }
                 == """
                 Invalid ProjectionExpression: Two document paths conflict with each other; \
                 must remove or rewrite one of these paths; path one: [q, a], path two: [q, \
@@ -126,7 +126,7 @@ struct ProjectionTests {
         var substitutions = try samples()
         let projection = try ProjectionExpression(parsing: bytes("a, pk.x"), &substitutions)
         #expect(
-            refusal { () throws(ExpressionError) in try projection.check(schema: schema) }
+            rejection { () throws(ExpressionError) in try projection.check(schema: schema) }
                 == """
                 Key attributes must be scalars; list random access '[]' and map lookup '.' \
                 are not allowed: Key: pk

@@ -71,7 +71,7 @@ import Testing
 
     @Test("an update may count for 400 KB, used or not") func limit() throws {
         func check(_ text: String, _ count: Int) -> String {
-            refusal { () throws(ExpressionError) in
+            rejection { () throws(ExpressionError) in
                 var names = try Substitutions(
                     names: nil,
                     values: [(bytes(":v"), .string(Array(repeating: 0x78, count: count)))]

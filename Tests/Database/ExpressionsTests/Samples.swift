@@ -38,7 +38,7 @@ struct Example<Outcome: Sendable>: Sendable, CustomTestStringConvertible {
 }
 
 /// The message with which `body` refuses its input, or what it made of it.
-func refusal<Result>(_ body: () throws(ExpressionError) -> Result) -> String {
+func rejection<Result>(_ body: () throws(ExpressionError) -> Result) -> String {
     do throws(ExpressionError) {
         return "accepted: \(try body())"
     } catch {

@@ -5,13 +5,13 @@ import Testing
 @Suite("Substitutions")
 struct SubstitutionsTests {
     private func names(_ keys: [String]) -> String {
-        refusal { () throws(ExpressionError) in
+        rejection { () throws(ExpressionError) in
             try Substitutions(names: keys.map { (bytes($0), bytes("a")) }, values: nil)
         }
     }
 
     private func values(_ keys: [String]) -> String {
-        refusal { () throws(ExpressionError) in
+        rejection { () throws(ExpressionError) in
             try Substitutions(names: nil, values: keys.map { (bytes($0), 1) })
         }
     }
@@ -61,7 +61,7 @@ struct SubstitutionsTests {
         )
         let check = { () throws(ExpressionError) in try substitutions.requireAllUsed() }
         #expect(
-            refusal(check)
+            rejection(check)
                 == """
                 Value provided in ExpressionAttributeNames unused in expressions: keys: \
                 {#x, #y}
@@ -70,7 +70,7 @@ struct SubstitutionsTests {
         _ = try ConditionExpression(parsing: bytes("#x = :y"), &substitutions)
         _ = try ProjectionExpression(parsing: bytes("#y"), &substitutions)
         #expect(
-            refusal { () throws(ExpressionError) in try substitutions.requireAllUsed() }
+            rejection { () throws(ExpressionError) in try substitutions.requireAllUsed() }
                 == "Value provided in ExpressionAttributeValues unused in expressions: keys: {:x}"
         )
         _ = try UpdateExpression(parsing: bytes("SET a = :x"), &substitutions)
@@ -94,7 +94,7 @@ struct SubstitutionsTests {
         }
         try substitutions.requireAllUsed()
         #expect(
-            refusal { () throws(ExpressionError) in
+            rejection { () throws(ExpressionError) in
                 try ConditionExpression(parsing: bytes("#v500 = :v1"), &substitutions)
             }.hasSuffix("not defined; attribute name: #v500")
         )

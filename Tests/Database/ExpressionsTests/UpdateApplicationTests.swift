@@ -157,7 +157,7 @@ struct UpdateApplicationTests {
     func refused(example: Example<String>) throws {
         let update = try self.update(example.text)
         #expect(
-            refusal { () throws(ExpressionError) in
+            rejection { () throws(ExpressionError) in
                 try update.apply(to: Item(Self.base), key: Item(["pk": "key"]))
             } == example.outcome
         )
@@ -213,14 +213,14 @@ struct UpdateApplicationTests {
         )
         let update = try UpdateExpression(parsing: bytes("SET a = a + :h"), &substitutions)
         #expect(
-            refusal { () throws(ExpressionError) in
+            rejection { () throws(ExpressionError) in
                 try update.apply(to: Item(["a": .number(huge)]), key: Item())
             } == NumberError.overflow.message
         )
         let digits = try UpdateExpression(parsing: bytes("ADD a :n"), &substitutions)
         let tiny = try DecimalNumber(text: "1E-100")
         #expect(
-            refusal { () throws(ExpressionError) in
+            rejection { () throws(ExpressionError) in
                 try digits.apply(to: Item(["a": .number(tiny)]), key: Item())
             } == NumberError.overflow.message
         )
@@ -238,14 +238,14 @@ struct UpdateApplicationTests {
         let update = try UpdateExpression(parsing: bytes("SET b = :large"), &substitutions)
         let item = try update.apply(to: nil, key: Item())
         #expect(
-            refusal { () throws(ExpressionError) in
+            rejection { () throws(ExpressionError) in
                 try update.apply(to: Item(["a": large]), key: Item())
             } == "Item size to update has exceeded the maximum allowed size"
         )
         #expect(try update.apply(to: item, key: Item()) == item)
         let nested = try UpdateExpression(parsing: bytes("SET m.a = :deep"), &substitutions)
         #expect(
-            refusal { () throws(ExpressionError) in
+            rejection { () throws(ExpressionError) in
                 try nested.apply(to: Item(["m": [:]]), key: Item())
             } == "Nesting Levels have exceeded supported limits"
         )

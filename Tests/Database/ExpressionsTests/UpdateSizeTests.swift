@@ -27,7 +27,7 @@ struct UpdateSizeTests {
                 ]
             )
             var update = try UpdateExpression(parsing: bytes(text), &substitutions)
-            update.countsActions = countsActions
+            update.limitsRequestSize = countsActions
             var item = Item(key).unpacked()
             for (name, value) in old.entries { item[name] = value }
             do throws(ExpressionError) {
@@ -70,7 +70,7 @@ struct UpdateSizeTests {
 
     private func apply(_ text: String, to old: AttributeMap) throws(ExpressionError) -> Item {
         // Only statements may append to what is appended.
-        var substitutions = try Substitutions(names: nil, values: nil, isOfStatement: true)
+        var substitutions = try Substitutions(names: nil, values: nil, isPartiQL: true)
         let update = try UpdateExpression(parsing: bytes(text), &substitutions)
         return try update.apply(to: Item(old), key: Item(["k": "K"]))
     }

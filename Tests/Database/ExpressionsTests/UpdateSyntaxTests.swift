@@ -6,7 +6,7 @@ import Testing
 struct UpdateSyntaxTests {
     private func message(_ text: String) throws -> String {
         var substitutions = try samples()
-        return refusal { () throws(ExpressionError) in
+        return rejection { () throws(ExpressionError) in
             try UpdateExpression(parsing: bytes(text), &substitutions)
         }
     }
@@ -220,7 +220,7 @@ struct UpdateSyntaxTests {
         ] {
             let update = try UpdateExpression(parsing: bytes(text), &substitutions)
             #expect(
-                refusal { () throws(ExpressionError) in try update.check(schema: schema) }
+                rejection { () throws(ExpressionError) in try update.check(schema: schema) }
                     == """
                     One or more parameter values were invalid: Cannot update attribute \
                     \(name). This attribute is part of the key

@@ -27,7 +27,7 @@ final class Regions {
     /// The bodies and times of the writes that each has applied.
     private(set) var applied: [[(body: UInt8, time: UInt64)]] = [[], [], []]
     private(set) var answered: [UInt64] = []
-    private(set) var rejections: [UInt64: Rejection] = [:]
+    private(set) var rejections: [UInt64: SubmissionRejection] = [:]
 
     init() {
         self.voters = (0..<3).map(self.voter)
@@ -41,7 +41,7 @@ final class Regions {
             Self.all[place],
             on: NodeID(UInt16(place)),
             epoch: self.epoch,
-            Electorate(voters: Self.all, present: Self.all),
+            VotingRegions(voters: Self.all, present: Self.all),
             self.disks[place].record,
             self.disks[place],
             seed: self.epoch,
@@ -91,7 +91,7 @@ final class Regions {
             if let submission = entry.submission, case .writes(_, let body) = submission.content {
                 self.applied[place].append((body[0], submission.time))
             }
-            self.answered += self.voters[place].applied(entry)
+            self.answered += self.voters[place].markApplied(entry)
             disk.record.applied = entry.position.index
         }
     }

@@ -16,7 +16,7 @@ import Testing
         #expect(self.bodies == [[0, 1, 2], [0, 1, 2], [0, 1, 2]])
     }
 
-    @Test func writesOfOneItemConflictOnlyBetweenRegionsAndWhileUnderWay() {
+    @Test func writesOfOneItemConflictOnlyBetweenRegionsAndWhileInFlight() {
         self.regions.write(1, key: 7, in: 1)
         self.regions.write(2, key: 7, in: 1)
         self.regions.write(3, key: 7, in: 2)
@@ -40,7 +40,7 @@ import Testing
         #expect(self.regions.applied[1][0].time < self.regions.applied[1][1].time)
     }
 
-    @Test func aRegionAloneRefusesUntilItHasCaughtUpAndThenLeadsAgain() {
+    @Test func aRegionAloneRejectsUntilItHasCaughtUpAndThenLeadsAgain() {
         self.regions.isCut = { $0 == 0 || $1 == 0 }
         self.regions.write(1, key: 1, in: 0)
         self.regions.write(2, key: 2, in: 1)
@@ -49,7 +49,7 @@ import Testing
         #expect(self.regions.rejections == [1: .unknown, 3: .unavailable])
         #expect(self.regions.voters[1].floor.value < self.regions.voters[1].applied.value)
         self.regions.isCut = { _, _ in false }
-        self.regions.run { self.regions.voters[0].status(now: self.regions.now).isLevel }
+        self.regions.run { self.regions.voters[0].status(now: self.regions.now).isCaughtUp }
         #expect(self.bodies[0] == [2])
         self.regions.run(for: .seconds(7))
         #expect(self.regions.voters.allSatisfy { $0.leader == Regions.all[0] })
@@ -70,6 +70,6 @@ import Testing
         self.regions.restart(0)
         self.regions.write(1, key: 1, in: 2)
         self.regions.run { !self.regions.answered.isEmpty }
-        #expect(self.regions.now.since(start) < QuorumLimits.silence)
+        #expect(self.regions.now.since(start) < QuorumLimits.failureTimeout)
     }
 }

@@ -4,15 +4,15 @@ import Testing
 
 @Suite("Encodings of replication")
 struct CodingTests {
-    static let version = VersionVector(Stamp(time: 7, region: RegionID(1)))
-        .replaced(by: Stamp(time: 9, region: RegionID(2)))
+    static let version = VersionVector(HybridTimestamp(time: 7, region: RegionID(1)))
+        .replaced(by: HybridTimestamp(time: 9, region: RegionID(2)))
 
     static func conflict(_ image: ConflictRecord.Image) -> ConflictRecord {
         ConflictRecord(
             table: "orders",
             key: [1, 2, 3],
-            winner: Self.version.stamp,
-            loser: Stamp(time: 8, region: RegionID(0)),
+            winner: Self.version.timestamp,
+            loser: HybridTimestamp(time: 8, region: RegionID(0)),
             loserLead: -5,
             relation: .skewInversion,
             decidedBy: RegionID(1),
@@ -39,7 +39,7 @@ struct CodingTests {
                 RemoteChange(
                     ordinal: 5,
                     key: [8],
-                    version: VersionVector(Self.version.stamp),
+                    version: VersionVector(Self.version.timestamp),
                     image: nil,
                     committedAt: .zero
                 ),
@@ -77,7 +77,7 @@ struct CodingTests {
 
     @Test(
         "a batch survives, cut anywhere it is refused",
-        arguments: [.following(previous: 3, upTo: 5), .backfill, .backfilled(upTo: 12), .question]
+        arguments: [.following(previous: 3, upTo: 5), .backfill, .backfilled(upTo: 12), .query]
             as [ChangeBatch.Extent]
     )
     func batches(extent: ChangeBatch.Extent) throws {
@@ -105,8 +105,8 @@ struct CodingTests {
     @Test("images of losers above 4 KB are left out")
     func imageLimit() {
         let small = [UInt8](repeating: 1, count: 4_096)
-        #expect(ConflictRecord.kept(small) == .item(small))
-        #expect(ConflictRecord.kept(small + [1]) == .omitted(size: 4_097))
-        #expect(ConflictRecord.kept(nil) == .deletion)
+        #expect(ConflictRecord.retainedImage(small) == .item(small))
+        #expect(ConflictRecord.retainedImage(small + [1]) == .omitted(size: 4_097))
+        #expect(ConflictRecord.retainedImage(nil) == .deletion)
     }
 }

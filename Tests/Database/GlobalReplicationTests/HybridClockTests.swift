@@ -10,7 +10,7 @@ struct HybridClockTests {
     func monotonic() {
         var clock = HybridClock(mode: .hybrid, region: self.region)
         let times = [100, 100, 99, 5, 200, 200].map {
-            clock.issue(wall: WallTime(nanoseconds: $0)).time
+            clock.nextTimestamp(wall: WallTime(nanoseconds: $0)).time
         }
         #expect(times == [100, 101, 102, 103, 200, 201])
     }
@@ -18,26 +18,26 @@ struct HybridClockTests {
     @Test("a hybrid stamp exceeds every stamp observed, and observing never moves it back")
     func observes() {
         var clock = HybridClock(mode: .hybrid, region: self.region)
-        clock.observe(Stamp(time: 5_000, region: RegionID(2)))
-        clock.observe(Stamp(time: 10, region: RegionID(0)))
-        let stamp = clock.issue(wall: WallTime(nanoseconds: 100))
-        #expect(stamp == Stamp(time: 5_001, region: self.region))
+        clock.observe(HybridTimestamp(time: 5_000, region: RegionID(2)))
+        clock.observe(HybridTimestamp(time: 10, region: RegionID(0)))
+        let timestamp = clock.nextTimestamp(wall: WallTime(nanoseconds: 100))
+        #expect(timestamp == HybridTimestamp(time: 5_001, region: self.region))
     }
 
     @Test("a stamp that no clock shows moves no clock")
     func beyond() {
         var clock = HybridClock(mode: .hybrid, region: self.region)
-        clock.observe(Stamp(time: .max, region: RegionID(2)))
-        clock.observe(Stamp(time: 1 << 63, region: RegionID(2)))
-        #expect(clock.issue(wall: WallTime(nanoseconds: 5)).time == 5)
+        clock.observe(HybridTimestamp(time: .max, region: RegionID(2)))
+        clock.observe(HybridTimestamp(time: 1 << 63, region: RegionID(2)))
+        #expect(clock.nextTimestamp(wall: WallTime(nanoseconds: 5)).time == 5)
         #expect(clock.checkInvariants().isEmpty)
     }
 
     @Test("a wall stamp ignores what it observed but is strictly increasing per issuer")
     func wall() {
         var clock = HybridClock(mode: .wall, region: self.region)
-        clock.observe(Stamp(time: 5_000, region: RegionID(2)))
-        let times = [100, 100, 300].map { clock.issue(wall: WallTime(nanoseconds: $0)).time }
+        clock.observe(HybridTimestamp(time: 5_000, region: RegionID(2)))
+        let times = [100, 100, 300].map { clock.nextTimestamp(wall: WallTime(nanoseconds: $0)).time }
         #expect(times == [100, 101, 300])
     }
 
@@ -45,7 +45,7 @@ struct HybridClockTests {
     func setBack() {
         var clock = HybridClock(mode: .wall, region: self.region)
         let times = [900, 900, 100, 100, 100, 101, 200].map {
-            clock.issue(wall: WallTime(nanoseconds: $0)).time
+            clock.nextTimestamp(wall: WallTime(nanoseconds: $0)).time
         }
         #expect(times == [900, 901, 100, 101, 102, 103, 200])
     }
@@ -61,15 +61,15 @@ struct HybridClockTests {
             let issuer = Int(random.below(3))
             let skewed = physical - random.below(500)
             greatest = max(greatest, skewed)
-            let stamp = clocks[issuer].issue(wall: WallTime(nanoseconds: skewed))
-            #expect(stamp.time >= skewed && stamp.time <= greatest + event)
-            clocks[Int(random.below(3))].observe(stamp)
+            let timestamp = clocks[issuer].nextTimestamp(wall: WallTime(nanoseconds: skewed))
+            #expect(timestamp.time >= skewed && timestamp.time <= greatest + event)
+            clocks[Int(random.below(3))].observe(timestamp)
         }
     }
 
     @Test("equal times are won by the higher rank")
     func ties() {
-        #expect(Stamp(time: 9, region: RegionID(1)) < Stamp(time: 9, region: RegionID(2)))
-        #expect(Stamp(time: 9, region: RegionID(2)) < Stamp(time: 10, region: RegionID(0)))
+        #expect(HybridTimestamp(time: 9, region: RegionID(1)) < HybridTimestamp(time: 9, region: RegionID(2)))
+        #expect(HybridTimestamp(time: 9, region: RegionID(2)) < HybridTimestamp(time: 10, region: RegionID(0)))
     }
 }

@@ -42,11 +42,11 @@ struct InboundCursorTests {
         // Of the lower half alone; and of both, which has not reached the upper one yet.
         lower.advance(to: .init(source: self.source, epoch: 2, range: halves[0], ordinal: 7))
         lower.advance(to: .init(source: self.source, epoch: 3, ordinal: 2))
-        let heir = InboundCursors(of: [(halves[0], lower), (halves[1], upper)], in: .whole)
-        #expect(heir.entries.map(\.ordinal) == [4, 7, 0])
-        #expect(halves.map { heir.entries[0].includes(9, of: $0.start.bytes) } == [true, false])
-        let upperHeir = InboundCursors(of: [(.whole, heir)], in: halves[1])
-        #expect(upperHeir.entries.map(\.epoch) == [1, 3])
+        let child = InboundCursors(of: [(halves[0], lower), (halves[1], upper)], in: .whole)
+        #expect(child.entries.map(\.ordinal) == [4, 7, 0])
+        #expect(halves.map { child.entries[0].includes(9, of: $0.start.bytes) } == [true, false])
+        let upperChild = InboundCursors(of: [(.whole, child)], in: halves[1])
+        #expect(upperChild.entries.map(\.epoch) == [1, 3])
     }
 
     @Test("the streams of many partitions that serve are all remembered")

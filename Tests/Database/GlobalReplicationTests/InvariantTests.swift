@@ -13,24 +13,24 @@ struct InvariantTests {
         var stream = OutboundStream(from: Self.cursor(3, 1))
         _ = stream.willSend(upTo: Self.cursor(5, 2), bytes: 10, now: .zero)
         #expect(stream.checkInvariants().isEmpty)
-        stream.recordProposed(Self.cursor(5, 2), now: .zero)
+        stream.didProposeCursor(Self.cursor(5, 2), now: .zero)
         #expect(!stream.checkInvariants().isEmpty)
-        _ = stream.acknowledged(upTo: 2)
+        _ = stream.acknowledge(upTo: 2)
         #expect(stream.checkInvariants().isEmpty)
     }
 
     @Test("a clock that was pushed out of its range is reported") func clock() {
         var clock = HybridClock(mode: .hybrid, region: RegionID(0))
-        _ = clock.issue(wall: WallTime(nanoseconds: 1))
+        _ = clock.nextTimestamp(wall: WallTime(nanoseconds: 1))
         #expect(clock.checkInvariants().isEmpty)
-        _ = clock.issue(wall: WallTime(nanoseconds: 1 << 63))
+        _ = clock.nextTimestamp(wall: WallTime(nanoseconds: 1 << 63))
         #expect(!clock.checkInvariants().isEmpty)
     }
 
     @Test("a hybrid version below what it has seen is reported") func vectors() throws {
-        let stamp = Stamp(time: 5, region: RegionID(0))
-        let newer = Stamp(time: 9, region: RegionID(1))
-        let vector = try #require(VersionVector(stamp: stamp, others: [newer]))
+        let timestamp = HybridTimestamp(time: 5, region: RegionID(0))
+        let newer = HybridTimestamp(time: 9, region: RegionID(1))
+        let vector = try #require(VersionVector(timestamp: timestamp, others: [newer]))
         #expect(vector.checkInvariants(isHybrid: false).isEmpty)
         #expect(!vector.checkInvariants(isHybrid: true).isEmpty)
     }
@@ -39,11 +39,11 @@ struct InvariantTests {
         var meter = BacklogMeter(from: ChangeTotals())
         for change in 1...2_000 as ClosedRange<UInt64> {
             let at = Instant(nanoseconds: change)
-            meter.committed(ChangeTotals(changes: change, bytes: change), at: at)
-            if change % 3 == 0 { meter.acknowledged(ChangeTotals(changes: change / 2)) }
+            meter.recordCommit(ChangeTotals(changes: change, bytes: change), at: at)
+            if change % 3 == 0 { meter.recordAcknowledgement(ChangeTotals(changes: change / 2)) }
             #expect(meter.checkInvariants().isEmpty)
         }
-        meter.acknowledged(ChangeTotals(changes: 2_000, bytes: 2_000))
+        meter.recordAcknowledgement(ChangeTotals(changes: 2_000, bytes: 2_000))
         #expect(meter.checkInvariants().isEmpty)
     }
 }

@@ -10,15 +10,15 @@ private struct MeteredPair {
 
     mutating func commit(at now: Instant) {
         let totals = self.backlog.committed.adding(bytes: 100)
-        self.backlog.committed(totals, at: now)
+        self.backlog.recordCommit(totals, at: now)
         self.inTransit.append((totals, now))
     }
 
     /// Applies the oldest change; the acknowledgement is immediate.
     mutating func apply(at now: Instant) {
         let change = self.inTransit.removeFirst()
-        self.lag.applied(committedAt: change.committedAt, appliedAt: now)
-        self.backlog.acknowledged(change.totals)
+        self.lag.record(committedAt: change.committedAt, appliedAt: now)
+        self.backlog.recordAcknowledgement(change.totals)
     }
 }
 
@@ -115,9 +115,9 @@ struct MeterTests {
     func windows() {
         var meter = LagMeter()
         let now = Instant(nanoseconds: .seconds(100))
-        meter.applied(committedAt: Instant(nanoseconds: .seconds(70)), appliedAt: now)
-        meter.applied(committedAt: Instant(nanoseconds: .seconds(20)), appliedAt: now)
-        meter.applied(committedAt: Instant(nanoseconds: .seconds(99)), appliedAt: now)
+        meter.record(committedAt: Instant(nanoseconds: .seconds(70)), appliedAt: now)
+        meter.record(committedAt: Instant(nanoseconds: .seconds(20)), appliedAt: now)
+        meter.record(committedAt: Instant(nanoseconds: .seconds(99)), appliedAt: now)
         #expect(meter.summary(lastSeconds: 10, now: now).count == 3)
         #expect(meter.summary(lastSeconds: 10, now: now).max == .seconds(80))
         let later = now + .seconds(30)
@@ -139,18 +139,18 @@ struct MeterTests {
         for _ in 0..<count {
             now = now + random.below(1_000)
             instants.append(now)
-            meter.committed(meter.committed.adding(bytes: 1), at: now)
+            meter.recordCommit(meter.committed.adding(bytes: 1), at: now)
         }
         var acknowledged = 0
         while acknowledged < count {
             let exact = now.since(instants[acknowledged])
             let age = meter.watermarkAge(now: now)
             #expect(age >= exact)
-            let earlier = max(0, acknowledged - 2 * count / BacklogMeter.marksMax - 1)
+            let earlier = max(0, acknowledged - 2 * count / BacklogMeter.samplesMax - 1)
             #expect(age <= now.since(instants[earlier]), "seed \(seed) at \(acknowledged)")
             acknowledged += 1 + Int(random.below(50))
             let changes = UInt64(min(acknowledged, count))
-            meter.acknowledged(ChangeTotals(changes: changes, bytes: changes))
+            meter.recordAcknowledgement(ChangeTotals(changes: changes, bytes: changes))
         }
         #expect(meter.oldest == nil)
     }
@@ -159,13 +159,13 @@ struct MeterTests {
     func newLeader() {
         var meter = BacklogMeter(from: ChangeTotals(changes: 10, bytes: 100))
         let now = Instant(nanoseconds: .seconds(50))
-        meter.committed(ChangeTotals(changes: 40, bytes: 400), at: now)
+        meter.recordCommit(ChangeTotals(changes: 40, bytes: 400), at: now)
         #expect(meter.backlogChanges == 30 && meter.watermarkAge(now: now) == 0)
-        meter.found(ordinal: 10, committedAt: .zero)
+        meter.recordEarlierCommit(ordinal: 10, committedAt: .zero)
         #expect(meter.watermarkAge(now: now) == 0, "acknowledged before")
-        meter.found(ordinal: 11, committedAt: Instant(nanoseconds: .seconds(20)))
+        meter.recordEarlierCommit(ordinal: 11, committedAt: Instant(nanoseconds: .seconds(20)))
         #expect(meter.watermarkAge(now: now) == .seconds(30))
-        meter.acknowledged(ChangeTotals(changes: 40, bytes: 400))
+        meter.recordAcknowledgement(ChangeTotals(changes: 40, bytes: 400))
         #expect(meter.watermarkAge(now: now) == 0 && meter.backlogBytes == 0)
     }
 }

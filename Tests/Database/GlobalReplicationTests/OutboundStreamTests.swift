@@ -27,13 +27,13 @@ struct OutboundStreamTests {
         _ = stream.willSend(upTo: Self.cursor(1, 1), bytes: 1, now: self.now)
         stream.hold(until: self.now + 100)
         #expect(stream.batchToSend(now: self.now + 99, lastCommitted: 9) == nil)
-        let isEarly = stream.release(now: self.now + 99)
+        let isEarly = stream.releaseHoldIfDue(now: self.now + 99)
         #expect(!isEarly && stream.batchToSend(now: self.now + 100, lastCommitted: 9)?.from == 2)
-        let isReleased = stream.release(now: self.now + 100)
-        let isReleasedAgain = stream.release(now: self.now + 100)
+        let isReleased = stream.releaseHoldIfDue(now: self.now + 100)
+        let isReleasedAgain = stream.releaseHoldIfDue(now: self.now + 100)
         #expect(isReleased && !isReleasedAgain)
         stream.hold(until: self.now + 500)
-        stream.linkReset()
+        stream.handleLinkReset()
         #expect(stream.batchToSend(now: self.now + 101, lastCommitted: 9)?.from == 1)
     }
 
@@ -49,7 +49,7 @@ struct OutboundStreamTests {
             #expect(isSent)
         }
         #expect(byCount.batchToSend(now: self.now, lastCommitted: 99) == nil)
-        let hasMoved = byCount.acknowledged(upTo: 1)
+        let hasMoved = byCount.acknowledge(upTo: 1)
         #expect(hasMoved)
         #expect(byCount.batchToSend(now: self.now, lastCommitted: 99)?.previous == 3)
         var byBytes = OutboundStream(from: .init(), limits: limits)
@@ -63,11 +63,11 @@ struct OutboundStreamTests {
         var stream = OutboundStream(from: .init())
         let isSent = stream.willSend(upTo: Self.cursor(4, 3), bytes: 30, now: self.now)
         #expect(isSent)
-        stream.skipped(upTo: 9)
+        stream.skip(upTo: 9)
         #expect(stream.acknowledged.index == 0)
-        stream.acknowledged(upTo: 2)
+        stream.acknowledge(upTo: 2)
         #expect(stream.acknowledged.index == 0, "half a batch acknowledges nothing")
-        stream.acknowledged(upTo: 3)
+        stream.acknowledge(upTo: 3)
         #expect(
             stream.acknowledged
                 == ReplicationCursor(
@@ -87,21 +87,21 @@ struct OutboundStreamTests {
             }
         }
         fill()
-        stream.acknowledged(upTo: 1)
-        stream.linkReset()
+        stream.acknowledge(upTo: 1)
+        stream.handleLinkReset()
         #expect(stream.batchToSend(now: self.now, lastCommitted: 9)?.from == 2)
         fill()
-        let isEarly = stream.timeout(now: self.now + (stream.limits.timeout - 1))
+        let isEarly = stream.rewindIfTimedOut(now: self.now + (stream.limits.timeout - 1))
         #expect(!isEarly)
-        let isDue = stream.timeout(now: self.now + stream.limits.timeout)
+        let isDue = stream.rewindIfTimedOut(now: self.now + stream.limits.timeout)
         #expect(isDue)
         #expect(stream.batchToSend(now: self.now, lastCommitted: 9)?.previous == 1)
         fill()
-        let isKnown = stream.gapReported(have: 2, sentAt: self.now)
+        let isKnown = stream.handleGap(have: 2, sentAt: self.now)
         #expect(isKnown, "a gap also acknowledges what is before it")
         #expect(stream.batchToSend(now: self.now, lastCommitted: 9)?.previous == 2)
         fill()
-        let isStillThere = stream.gapReported(have: 0, sentAt: self.now)
+        let isStillThere = stream.handleGap(have: 0, sentAt: self.now)
         #expect(!isStillThere, "the receiver lost what it had")
         stream.restart(from: .init())
         #expect(stream.batchToSend(now: self.now, lastCommitted: 9)?.from == 1)
@@ -131,12 +131,12 @@ struct OutboundStreamTests {
         var stream = OutboundStream(from: .init())
         #expect(self.fill(&stream, bytes: 1, last: 16) == 16)
         let resent = (0..<answered).map { _ in
-            _ = stream.gapReported(have: 0, sentAt: self.now)
+            _ = stream.handleGap(have: 0, sentAt: self.now)
             return self.fill(&stream, bytes: 1, last: 16, after: 1)
         }
         #expect(resent == [16] + Array(repeating: 0, count: answered - 1))
         // The second round lost its first too, however many of the first round were answered.
-        _ = stream.gapReported(have: 0, sentAt: self.now + 1)
+        _ = stream.handleGap(have: 0, sentAt: self.now + 1)
         #expect(self.fill(&stream, bytes: 1, last: 16, after: 2) == 16)
     }
 
@@ -144,10 +144,10 @@ struct OutboundStreamTests {
     func lateGap() {
         var stream = OutboundStream(from: .init())
         _ = self.fill(&stream, bytes: 1, last: 16)
-        stream.linkReset()
+        stream.handleLinkReset()
         _ = self.fill(&stream, bytes: 1, last: 16, after: 1)
-        stream.acknowledged(upTo: 16)
-        let isStillThere = stream.gapReported(have: 3, sentAt: self.now)
+        stream.acknowledge(upTo: 16)
+        let isStillThere = stream.handleGap(have: 3, sentAt: self.now)
         #expect(isStillThere && stream.acknowledged.totals.changes == 16)
     }
 
@@ -156,10 +156,10 @@ struct OutboundStreamTests {
         var stream = OutboundStream(from: .init())
         let bytes = stream.limits.batchBytesMax
         let window = self.fill(&stream, bytes: bytes, last: 100)
-        stream.arrivedUntaken()
-        _ = stream.timeout(now: self.now + stream.limits.timeout)
+        stream.handleReceiverUnavailable()
+        _ = stream.rewindIfTimedOut(now: self.now + stream.limits.timeout)
         #expect(window > 1 && self.fill(&stream, bytes: bytes, last: 100) == 1)
-        stream.acknowledged(upTo: 1)
+        stream.acknowledge(upTo: 1)
         #expect(self.fill(&stream, bytes: bytes, last: 100) == window)
     }
 
@@ -172,8 +172,8 @@ struct OutboundStreamTests {
         var now = self.now
         for ordinal in 1...5 as ClosedRange<UInt64> {
             now = now + (stream.limits.timeout - 1)
-            stream.acknowledged(upTo: ordinal)
-            let isResent = stream.timeout(now: now)
+            stream.acknowledge(upTo: ordinal)
+            let isResent = stream.rewindIfTimedOut(now: now)
             #expect(!isResent, "batch \(ordinal) came in time")
         }
         var spans: [Nanoseconds] = []
@@ -181,13 +181,13 @@ struct OutboundStreamTests {
             let at = stream.timeoutAt!
             spans.append(at.since(now))
             now = at
-            let isDue = stream.timeout(now: now)
+            let isDue = stream.rewindIfTimedOut(now: now)
             #expect(isDue)
             _ = stream.willSend(upTo: Self.cursor(6, 6), bytes: 1, now: now)
         }
         let first = stream.limits.timeout
         #expect(spans == [1, 2, 4, 8, 16, 32, 32].map { $0 * first })
-        stream.acknowledged(upTo: 6)
+        stream.acknowledge(upTo: 6)
         _ = stream.willSend(upTo: Self.cursor(7, 7), bytes: 1, now: now)
         #expect(stream.timeoutAt == now + first, "it got on, and is as patient as at first")
     }
@@ -197,7 +197,7 @@ struct OutboundStreamTests {
         var stream = OutboundStream(from: Self.cursor(10, 10))
         let isSent = stream.willSend(upTo: Self.cursor(11, 11), bytes: 1, now: self.now)
         #expect(isSent)
-        stream.acknowledged(upTo: 40)
+        stream.acknowledge(upTo: 40)
         #expect(stream.acknowledged == Self.cursor(11, 11))
         let isSentAgain = stream.willSend(upTo: Self.cursor(30, 30), bytes: 1, now: self.now)
         #expect(!isSentAgain)
@@ -212,19 +212,19 @@ struct OutboundStreamTests {
         let late = self.now + stream.limits.recordInterval
         #expect(stream.cursorToRecord(now: late) == nil)
         _ = stream.willSend(upTo: Self.cursor(1, 1), bytes: 1, now: self.now)
-        stream.acknowledged(upTo: 1)
+        stream.acknowledge(upTo: 1)
         let cursor = stream.cursorToRecord(now: late)
         #expect(cursor == Self.cursor(1, 1))
-        stream.recordProposed(Self.cursor(1, 1), now: late)
-        stream.skipped(upTo: 2)
+        stream.didProposeCursor(Self.cursor(1, 1), now: late)
+        stream.skip(upTo: 2)
         #expect(stream.cursorToRecord(now: late + .seconds(60)) == nil)
         _ = stream.willSend(upTo: Self.cursor(3, 2), bytes: 1, now: late)
-        stream.acknowledged(upTo: 2)
+        stream.acknowledge(upTo: 2)
         #expect(stream.cursorToRecord(now: late) == nil, "too early")
-        stream.skipped(upTo: 1 + stream.limits.recordEntries)
+        stream.skip(upTo: 1 + stream.limits.recordEntries)
         #expect(stream.cursorToRecord(now: late) != nil, "worth it for the log's sake")
-        stream.recordProposed(stream.acknowledged, now: late)
-        stream.skipped(upTo: stream.acknowledged.index + stream.limits.recordEntriesLate)
+        stream.didProposeCursor(stream.acknowledged, now: late)
+        stream.skip(upTo: stream.acknowledged.index + stream.limits.recordEntriesLate)
         #expect(stream.cursorToRecord(now: late) == nil, "more may follow")
         let later = late + stream.limits.recordIntervalLate
         #expect(stream.cursorToRecord(now: later) != nil, "nothing did")
@@ -253,8 +253,8 @@ struct OutboundStreamTests {
             steps += 1
             guard steps < 50_000 else { Issue.record("no progress, seed \(seed)"); return }
             now = now + .milliseconds(100)
-            if random.chance(1, outOf: 50) { stream.linkReset() }
-            _ = stream.timeout(now: now)
+            if random.chance(1, outOf: 50) { stream.handleLinkReset() }
+            _ = stream.rewindIfTimedOut(now: now)
             guard let plan = stream.batchToSend(now: now, lastCommitted: 400) else { continue }
             var cursor = ReplicationCursor(
                 index: plan.from - 1,
@@ -265,7 +265,7 @@ struct OutboundStreamTests {
                 cursor.totals.changes = ordinals[Int(index) - 1] ?? cursor.totals.changes
             }
             guard cursor.totals.changes > plan.previous else {
-                stream.skipped(upTo: cursor.index)
+                stream.skip(upTo: cursor.index)
                 continue
             }
             guard stream.willSend(upTo: cursor, bytes: 1, now: now) else { continue }
@@ -286,13 +286,13 @@ struct OutboundStreamTests {
                 case .duplicate: break
                 case .gap(let have):
                     if random.chance(2, outOf: 3) {
-                        let isKnown = stream.gapReported(have: have, sentAt: now)
+                        let isKnown = stream.handleGap(have: have, sentAt: now)
                         #expect(isKnown)
                     }
                     continue
                 }
                 if random.chance(2, outOf: 3) {
-                    stream.acknowledged(upTo: inbound.ordinal(source: RegionID(0), epoch: 1))
+                    stream.acknowledge(upTo: inbound.ordinal(source: RegionID(0), epoch: 1))
                 }
             }
         }

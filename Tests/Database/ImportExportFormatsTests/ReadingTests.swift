@@ -129,7 +129,7 @@ import Testing
             "null.string", "foo::\"x\"",
         ]
     )
-    func refusesTypes(value: String) { self.check(.ion, "{Item:{a:\(value)}}", [Self.unsupported]) }
+    func rejectsTypes(value: String) { self.check(.ion, "{Item:{a:\(value)}}", [Self.unsupported]) }
 
     @Test("with a list of headers the first row is an item") func takesHeaders() {
         let format = InputFormat.csv(delimiter: 0x3B, header: [[0x62], [0x61]], keys: [])

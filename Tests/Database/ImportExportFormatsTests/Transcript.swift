@@ -34,7 +34,7 @@ func text(_ item: Item) -> String {
 
 private func text(_ record: InputRecord) -> String {
     switch record {
-    case .refused(let message):
+    case .rejected(let message):
         return "refused: \(message)"
     case .put(let put):
         let terms: [String?] = [

@@ -73,7 +73,7 @@ import Testing
             + #""manifestFilesS3Key":"p/AWSDynamoDB/01-ab/manifest-files.json","#
             + #""billedSizeBytes":9,"itemCount":3,"outputFormat":"DYNAMODB_JSON"}"#
         let summary = full.summary(
-            moment: Self.time,
+            exportTime: Self.time,
             endTime: Self.time,
             itemCount: 3,
             billedBytes: 9
@@ -103,7 +103,7 @@ import Testing
         )
         let shown = try [("k", 2, 1), ("k", 1, 1), ("k", 3, 0), ("j", 4, 1)]
             .map { try item(#"{"p":{"S":"\#($0)"},"s":{"N":"\#($1)"},"v":{"N":"\#($2)"}}"#) }
-            .filter { try filter.reads(ItemKey(Self.schema, from: $0)) && filter.keeps($0) }
+            .filter { try filter.matchesKey(ItemKey(Self.schema, from: $0)) && filter.matchesFilter($0) }
         #expect(shown.map { text(filter.projected($0)) } == [#"{"s":{"N":"2"}}"#])
         #expect(throws: ServiceError.self) {
             try ExportFilter(["FilterExpression": "("], Self.schema)

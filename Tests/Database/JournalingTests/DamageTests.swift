@@ -37,7 +37,7 @@ private struct Left {
     /// All entries, up to the last one that the journal says it has.
     func entries() throws(StoreError) -> [Entry] {
         let journal = try self.open().journal
-        guard let facts = journal.facts(of: Self.group), facts.last.index > .zero else { return [] }
+        guard let facts = journal.metadata(of: Self.group), facts.last.index > .zero else { return [] }
         return try journal.entries(
             Self.group,
             LogIndex(1),
@@ -52,7 +52,7 @@ private struct Left {
 /// What becomes of a journal that is not as it was left.
 @Suite("A damaged journal")
 struct JournalDamageTests {
-    private func refusal(_ left: Left) -> String? {
+    private func rejection(_ left: Left) -> String? {
         do throws(StoreError) {
             _ = try left.entries()
             return nil
@@ -113,11 +113,11 @@ struct JournalDamageTests {
         let numbers = files.keys.sorted()
         let middle = numbers[1]
         left.files.set(middle, nil)
-        #expect(self.refusal(left)?.contains("lacks entries") == true)
+        #expect(self.rejection(left)?.contains("lacks entries") == true)
         left.files.set(middle, files[numbers[2]])
-        #expect(self.refusal(left)?.contains("its header is invalid") == true)
+        #expect(self.rejection(left)?.contains("its header is invalid") == true)
         left.files.set(middle, Array(files[middle]![..<2_000]))
-        #expect(self.refusal(left)?.contains("can be rebuilt from its peers") == true)
+        #expect(self.rejection(left)?.contains("can be rebuilt from its peers") == true)
         left.files.set(middle, files[middle])
         #expect(try left.entries() == Left.all)
         #expect(throws: StoreError.self) { try left.open("you") }
@@ -127,7 +127,7 @@ struct JournalDamageTests {
     func behind() throws {
         let left = try Left(flushed: true)
         for number in left.files.list() where number > 1 { left.files.set(number, nil) }
-        #expect(self.refusal(left)?.contains("the log ends at commit") == true)
+        #expect(self.rejection(left)?.contains("the log ends at commit") == true)
     }
 
     @Test("of a group that goes while its log is to be cut short nothing is left")
@@ -138,11 +138,11 @@ struct JournalDamageTests {
         storage.put(.item, [1], [1])
         try storage.commit(sync: true)
         // The turn that drops the group waits for space, and meanwhile the items are flushed.
-        storage.journal.forget(Left.group)
+        storage.journal.removeGroup(Left.group)
         left.items.flush()
-        storage.rest()
+        storage.flushWhileIdle()
         try storage.commit(sync: true)
-        #expect(storage.journal.facts(of: Left.group) == nil)
+        #expect(storage.journal.metadata(of: Left.group) == nil)
         #expect(try left.open().journal.groups == [])
     }
 
@@ -156,10 +156,10 @@ struct JournalDamageTests {
         storage.journal.compact(Left.group, through: Left.all[58].position)
         // The host looks after the node now and then, and commits what that changes.
         for _ in 0..<3 {
-            storage.rest()
+            storage.flushWhileIdle()
             if storage.pendingBytes > 0 { try storage.commit(sync: true) }
         }
-        #expect(storage.journal.facts(of: Left.group)?.base.index == LogIndex(59))
+        #expect(storage.journal.metadata(of: Left.group)?.base.index == LogIndex(59))
         #expect(left.files.list().count < before)
     }
 

@@ -17,14 +17,14 @@ import Testing
         )
     }
 
-    private func open(_ files: MemoryFiles) throws(StoreError) -> NodeStorage {
+    private func open(_ files: MemorySegmentFiles) throws(StoreError) -> NodeStorage {
         var settings = JournalSettings()
         settings.segmentBytes = 1_600
         return try NodeStorage(files, MemoryStore(losesUnflushed: true), owner: "me", settings)
     }
 
     private func segments() throws -> [[UInt8]] {
-        let files = MemoryFiles()
+        let files = MemorySegmentFiles()
         let storage = try self.open(files)
         let replica = ReplicaID(node: NodeID(1), incarnation: 2)
         storage.journal.setVote(Term(2), replica, of: Self.group)
@@ -35,15 +35,15 @@ import Testing
         )
         for entry in Self.entries {
             storage.journal.append([entry], to: Self.group)
-            storage.journal.applied(through: entry.index, by: Self.group)
+            storage.journal.setApplied(through: entry.index, of: Self.group)
             storage.put(.item, [1], [2])
             try storage.commit(sync: true)
         }
         return try files.list().map { try files.read($0, at: 0, count: .max) }
     }
 
-    private func files(_ segments: [[UInt8]]) throws -> MemoryFiles {
-        let files = MemoryFiles()
+    private func files(_ segments: [[UInt8]]) throws -> MemorySegmentFiles {
+        let files = MemorySegmentFiles()
         for (number, bytes) in zip(UInt64(1)..., segments) {
             files.create(number, bytes: bytes.count)
             try bytes.withUnsafeBytes { try files.write(number, at: 0, $0) }
@@ -74,7 +74,7 @@ import Testing
         head.raw(Array("atolog02".utf8) + [UInt8](repeating: 1, count: 24))
         head.u64(XXHash64.hash(head.bytes))
         let files = try self.files([head.bytes + [UInt8](repeating: 7, count: 2_000)])
-        #expect(throws: StoreError.later("segment 1 of the log")) { _ = try self.open(files) }
+        #expect(throws: StoreError.newerFormat("segment 1 of the log")) { _ = try self.open(files) }
         #expect(files.list() == [1])
     }
 }

@@ -7,7 +7,7 @@ import Testing
 /// Logs of a few groups as arrays.
 private struct Model: Equatable {
     struct Log: Equatable {
-        var facts = GroupFacts()
+        var facts = GroupMetadata()
         var entries: [Entry] = []
         /// What may be given up is committed, and never replaced.
         var committed = LogIndex.zero
@@ -54,7 +54,7 @@ private struct JournalRun {
         let journal = self.storage.journal
         switch self.random.below(20) {
         case 0:
-            journal.forget(group)
+            journal.removeGroup(group)
             self.model.logs[group.number] = nil
             return
         case 1:
@@ -62,7 +62,7 @@ private struct JournalRun {
                 index: log.facts.last.index.advanced(by: Int(self.random.below(9))),
                 term: log.facts.last.term
             )
-            journal.restart(group, behind: base)
+            journal.resetLog(group, after: base)
             let (term, votedFor) = (log.facts.term, log.facts.votedFor)
             log = Model.Log()
             log.facts.term = term
@@ -111,7 +111,7 @@ private struct JournalRun {
         log.entries += entries
         self.storage.journal.append(entries, to: group)
         log.facts.applied = log.facts.last.index
-        self.storage.journal.applied(through: log.facts.applied, by: group)
+        self.storage.journal.setApplied(through: log.facts.applied, of: group)
     }
 
     /// Compaction may come late, so the model keeps all.
@@ -157,7 +157,7 @@ private struct JournalRun {
         }
         for (number, log) in self.model.logs {
             let group = PartitionID(number)
-            let facts = try #require(self.storage.journal.facts(of: group), "\(step)")
+            let facts = try #require(self.storage.journal.metadata(of: group), "\(step)")
             var expected = log.facts
             expected.base = facts.base
             #expect(facts == expected, "\(step), group \(number)")

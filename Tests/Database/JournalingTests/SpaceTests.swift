@@ -47,10 +47,10 @@ struct SpaceTests {
         var load = try MixedLoad()
         for _ in 0..<200 { try load.turn() }
         load.items.flush()
-        load.storage.rest()
+        load.storage.flushWhileIdle()
         try load.storage.commit(sync: false)
         // The 600 small entries take 24 KB of 850 KB.
-        #expect((24_000..<30_000).contains(load.storage.journal.livingBytes))
+        #expect((24_000..<30_000).contains(load.storage.journal.liveBytes))
     }
 
     @Test("it stays near the live data under a steady load that never pauses")

@@ -41,7 +41,7 @@ import Testing
             for number in 0..<20 {
                 cluster.insist(Requests.put("music", Self.item(number)), of: 0)
             }
-            cluster.delay(slow, 2, .milliseconds(200))
+            cluster.setLatency(from: slow, to: 2, .milliseconds(200))
             var update = UpdateTableRequest(table: "music")
             update.indexUpdates = [.create(Self.index)]
             cluster.insist(.table(.update(update)), of: 1 - slow)
@@ -50,7 +50,7 @@ import Testing
                 return records?.first?.status == .active
             }
             #expect(took != nil, "SEED=\(seed)")
-            let found = cluster.ask(Self.query, of: 2).page
+            let found = cluster.send(Self.query, of: 2).page
             #expect(found?.count == 20, "SEED=\(seed)")
             #expect(cluster.violations == [])
         }
@@ -64,10 +64,10 @@ import Testing
             let known = cluster.machines[0].process?.loop.node.catalogLeader
             let leader = try #require(known)
             let last = (Int(leader.index) + 1) % 3
-            cluster.delay(Int(leader.index), last, .milliseconds(5))
+            cluster.setLatency(from: Int(leader.index), to: last, .milliseconds(5))
             let names = (0..<40).map { "t\($0)" }
             for (number, name) in names.enumerated() {
-                cluster.ask(Requests.create(name), of: number % 3) { _ in }
+                cluster.send(Requests.create(name), of: number % 3) { _ in }
             }
             for name in names {
                 let isMade = cluster.run(within: .seconds(5)) { cluster.isActive(name, in: 0) }
@@ -76,7 +76,7 @@ import Testing
                     for key in 0..<6 {
                         let asked = cluster.now
                         let item = Requests.item("item-\(key)", value: 1)
-                        #expect(cluster.ask(Requests.put(name, item), of: machine).isSuccess)
+                        #expect(cluster.send(Requests.put(name, item), of: machine).isSuccess)
                         let took = cluster.now.since(asked)
                         #expect(took < .milliseconds(60), "SEED=\(seed), \(name)")
                     }
@@ -107,13 +107,13 @@ import Testing
                 tables: [BatchWriteTable(table: "music", writes: writes)]
             )
             guard
-                case .batchWriteItem(let answer)? =
-                    cluster.ask(.batchWriteItem(request), of: machine).response
+                case .batchWriteItem(let response)? =
+                    cluster.send(.batchWriteItem(request), of: machine).response
             else {
                 Issue.record("node \(machine) finds no leader")
                 continue
             }
-            #expect(answer.unprocessed.isEmpty, "node \(machine) finds no leader")
+            #expect(response.unprocessed.isEmpty, "node \(machine) finds no leader")
         }
         #expect(cluster.violations == [])
     }

@@ -11,7 +11,7 @@ import Simulation
 import Testing
 
 @Suite("Tables that are archived, and that are loaded") struct ArchivingTests {
-    private let vault = MemoryVault()
+    private let vault = MemoryBackupStore()
 
     /// With a table that is archived, and a copy of it.
     private func cluster(unarchivedBytesMax: UInt64 = .max) throws -> Cluster {
@@ -19,9 +19,9 @@ import Testing
         plan.tune = { $0.unarchivedBytesMax = unarchivedBytesMax }
         let cluster = Cluster.withTable("music", plan)
         let table = try #require(cluster.insist(.table(.describe("music")), of: 0).table)
-        let known = KnownTable(name: "music", id: table.id.text)
+        let known = TableNameAndID(name: "music", id: table.id.text)
         cluster.archives[7] = self.vault
-        cluster.insist(.table(.archive(.order(known, .init(id: 7, isContinuous: true)))), of: 0)
+        cluster.insist(.table(.archive(.setArchive(known, .init(id: 7, isContinuous: true)))), of: 0)
         cluster.run(for: .seconds(1))
         try self.copy(cluster, as: 1)
         return cluster
@@ -30,14 +30,14 @@ import Testing
     private func copy(_ cluster: Cluster, as id: UInt64) throws {
         let store = try #require(cluster.checkpoint(of: 0))
         let partitions = cluster.machines[0].process!.loop.node.partitionMap.tables[0].partitions
-        let copy = try TableCopy(
+        let copy = try TableBaseSnapshot(
             id,
             of: partitions.map(\.id),
             Requests.plain,
             archive: 7,
             in: [("a", store)]
         )
-        self.vault.keep(try #require(copy), ["a": store])
+        self.vault.addSnapshot(try #require(copy), ["a": store])
     }
 
     private func fill(_ cluster: Cluster) {
@@ -48,7 +48,7 @@ import Testing
 
     /// The items at the latest moment that the vault has.
     private func latestCount() throws -> Int {
-        let timeline = try Timeline(self.vault)
+        let timeline = try RestoreTimeline(self.vault)
         return try timeline.table(at: try #require(timeline.window).upperBound).totals().items
     }
 
@@ -65,14 +65,14 @@ import Testing
             cluster.machines.contains { $0.process!.loop.report(onArchive: 7)?.failure != nil }
         )
         cluster.archives[7] = self.vault
-        cluster.urge(7, in: 0)
+        cluster.flushArchive(7, in: 0)
         cluster.run(for: .seconds(2))
-        let timeline = try Timeline(self.vault)
-        let retention = Retention(keptFor: .seconds(3_600), bytesMax: .max)
-        #expect(timeline.wantsCopy(retention, now: cluster.exactTime) == !isKept)
+        let timeline = try RestoreTimeline(self.vault)
+        let retention = ArchiveRetention(keptFor: .seconds(3_600), bytesMax: .max)
+        #expect(timeline.needsSnapshot(retention, now: cluster.exactTime) == !isKept)
         if !isKept {
             try self.copy(cluster, as: 2)
-            cluster.urge(7, in: 0)
+            cluster.flushArchive(7, in: 0)
             cluster.run(for: .seconds(1))
         }
         #expect(try self.latestCount() == 20)
@@ -104,19 +104,19 @@ import Testing
             .table(.archive(.beginLoad(request, TableLoad(job: job, restore: nil))))
         }
         let table = try #require(cluster.insist(begin("one"), of: 0).table)
-        #expect(cluster.ask(begin("one"), of: 1).table?.id == table.id)
-        #expect(cluster.ask(begin("other"), of: 1).error?.kind == .resourceInUse)
-        let known = KnownTable(name: "again", id: table.id.text)
+        #expect(cluster.send(begin("one"), of: 1).table?.id == table.id)
+        #expect(cluster.send(begin("other"), of: 1).error?.kind == .resourceInUse)
+        let known = TableNameAndID(name: "again", id: table.id.text)
         let load = DynamoAPI.Operation.load(.init(known, [Requests.item("k", value: 1)]))
         cluster.insist(load, of: 2)
         cluster.run(for: .seconds(2))
         let read = Requests.get("again", Requests.key("k"))
-        #expect(cluster.ask(read, of: 0).error?.kind == .resourceNotFound)
+        #expect(cluster.send(read, of: 0).error?.kind == .resourceNotFound)
         cluster.insist(.table(.archive(.endLoad(known, placing: nil))), of: 0)
         #expect(cluster.run(within: .seconds(5)) { cluster.isActive("again", in: 0) } != nil)
         #expect(cluster.insist(read, of: 0).item?.value == 1)
         cluster.insist(Requests.put("again", Requests.item("k", value: 2)), of: 0)
-        #expect(cluster.ask(load, of: 2).error?.kind == .resourceNotFound)
+        #expect(cluster.send(load, of: 2).error?.kind == .resourceNotFound)
         // Too late to be given up.
         cluster.insist(.table(.archive(.abandonLoad(known))), of: 0)
         #expect(cluster.insist(read, of: 0).item?.value == 2)

@@ -6,11 +6,11 @@ import Testing
     /// An entry comes every millisecond, and the reader is so many behind: how old the oldest that
     /// it has not read is taken to be in the end.
     private func age(behind: UInt64) -> Nanoseconds? {
-        var marks = ArrivalMarks()
+        var marks = EntryArrivalTimes()
         var now = Instant.zero
         for last in 1...20_000 as ClosedRange<UInt64> {
             now = Instant(nanoseconds: .milliseconds(last))
-            marks.note(read: last > behind ? last - behind : 0, last: last, now: now)
+            marks.update(read: last > behind ? last - behind : 0, last: last, now: now)
         }
         return marks.oldest.map { now.since($0) }
     }

@@ -38,9 +38,9 @@ import Testing
             try #require(slow != asked)
             let names = try (0..<2).map { try self.name(in: $0, of: cluster) }
             // Its words take so long that it does not seem to be heard.
-            cluster.delay(asked, slow, .seconds(2))
+            cluster.setLatency(from: asked, to: slow, .seconds(2))
             let batch = Requests.write("music", names.map { .put(Requests.item($0, value: 1)) })
-            let outcome = cluster.ask(batch, of: asked)
+            let outcome = cluster.send(batch, of: asked)
             #expect(outcome.error?.kind == .internalServer, "SEED=\(seed)")
             #expect(self.value(of: names[0], cluster, at: slow) == nil, "SEED=\(seed)")
             cluster.run(for: .seconds(3))
@@ -62,13 +62,13 @@ import Testing
             }
             // The others hear it, and it does not hear them.
             let others = (0..<3).filter { $0 != leader }
-            for other in others { cluster.cut(other, leader) }
+            for other in others { cluster.cut(from: other, to: leader) }
             // To delete nothing takes no log entry, so that one part succeeds at once.
             let batch = Requests.write(
                 "music",
                 [.delete(key: Requests.key(names[0])), .put(Requests.item(names[1], value: 1))]
             )
-            let outcome = cluster.ask(batch, of: leader)
+            let outcome = cluster.send(batch, of: leader)
             #expect(outcome.error?.kind == .internalServer, "SEED=\(seed)")
             #expect(self.value(of: names[1], cluster, at: others[0]) == 1, "SEED=\(seed)")
             cluster.healAll()
@@ -88,7 +88,7 @@ import Testing
             return Requests.write("music", items.map { .put($0) })
         }
         var outcomes: [Outcome] = []
-        for prefix in ["a", "b"] { cluster.ask(batch(prefix), of: leader) { outcomes.append($0) } }
+        for prefix in ["a", "b"] { cluster.send(batch(prefix), of: leader) { outcomes.append($0) } }
         _ = cluster.run(within: .seconds(10)) { outcomes.count == 2 }
         try #require(outcomes.count == 2)
         #expect(outcomes[0].unprocessed?.isEmpty == true)
@@ -110,7 +110,7 @@ import Testing
         let others = (0..<12).map { "other-\($0)" }
         let items = (names + others).map { Requests.item($0, value: 1, padding: 390 << 10) }
         let start = cluster.now
-        let outcome = cluster.ask(Requests.write("music", items.map { .put($0) }), of: 0)
+        let outcome = cluster.send(Requests.write("music", items.map { .put($0) }), of: 0)
         #expect(outcome.unprocessed == [])
         // To a leader, to its followers and back are four ways of at most 30 ms.
         #expect(cluster.now.since(start) > .milliseconds(130))
@@ -136,10 +136,10 @@ import Testing
             guard deleting != leader, !followers.contains(deleting) else { continue }
             fits += 1
             // The deletion overtakes what would commit the write.
-            for follower in followers { cluster.delay(follower, leader, .milliseconds(300)) }
+            for follower in followers { cluster.setLatency(from: follower, to: leader, .milliseconds(300)) }
             var outcome: Outcome?
             let put = Requests.put("music", Requests.item("a", value: 1))
-            cluster.ask(put, of: leader) { outcome = $0 }
+            cluster.send(put, of: leader) { outcome = $0 }
             cluster.run(for: .milliseconds(5))
             cluster.insist(.table(.delete("music")), of: deleting)
             _ = cluster.run(within: .seconds(10)) { outcome != nil }
@@ -153,8 +153,8 @@ import Testing
 extension Outcome {
     /// The names of the puts that a BatchWriteItem left undone; nil when it did not succeed.
     fileprivate var unprocessed: [String]? {
-        guard case .batchWriteItem(let answer)? = self.response else { return nil }
-        return answer.unprocessed.flatMap(\.writes).compactMap { write in
+        guard case .batchWriteItem(let response)? = self.response else { return nil }
+        return response.unprocessed.flatMap(\.writes).compactMap { write in
             switch write {
             case .put(let item): item.name
             case .delete(let key): key.name

@@ -11,12 +11,12 @@ private struct Account {
     static let start: UInt64 = 1_532_476_800
 
     var catalog = CatalogSamples.catalog()
-    var rounds: CatalogRounds
+    var rounds: CatalogReconciler
     var second: UInt64 = 0
     var limitsChanges = true
 
     init(delay: UInt64 = 0, isGlobal: Bool = false) {
-        self.rounds = CatalogRounds(
+        self.rounds = CatalogReconciler(
             region: Self.region,
             former: [],
             delay: .seconds(delay),
@@ -28,7 +28,7 @@ private struct Account {
         index.status = .active
         record.options.globals = [index]
         record.global = isGlobal ? CatalogSamples.global : nil
-        record.global?.mark(Self.region, .active)
+        record.global?.setStatus(of: Self.region, to: .active)
         _ = self.catalog.apply(.createTable(record), at: 1)
     }
 
@@ -37,7 +37,7 @@ private struct Account {
     }
 
     var table: TableRecord { self.catalog.tables[0] }
-    var inForce: CapacityInForce? { self.table.capacity(of: self.table.id, in: Self.region) }
+    var inForce: EffectiveCapacity? { self.table.capacity(of: self.table.id, in: Self.region) }
     var shown: TableDescription { self.plane.description(of: self.table) }
     var wall: WallTime { WallTime(seconds: Self.start + self.second) }
 
@@ -73,13 +73,13 @@ private struct Account {
     private mutating func apply(_ command: CatalogCommand) {
         guard let command = try? CatalogCommand(decoding: command.encoded) else { return }
         _ = self.catalog.apply(command, at: self.catalog.version + 1)
-        self.rounds.changed(self.table)
+        self.rounds.tableDidChange(self.table)
     }
 
     mutating func pass(_ seconds: UInt64) {
         self.second += seconds
-        self.rounds.begin(now: Instant(nanoseconds: .seconds(self.second)), wall: self.wall)
-        for case .propose(let command) in self.rounds.round(self.catalog) { self.apply(command) }
+        self.rounds.setTime(now: Instant(nanoseconds: .seconds(self.second)), wall: self.wall)
+        for case .propose(let command) in self.rounds.reconcile(self.catalog) { self.apply(command) }
     }
 
     @discardableResult mutating func provision() -> String? {
@@ -114,19 +114,19 @@ private struct Account {
         for units in [99, 98, 97, 96] as [UInt64] {
             account.update { $0.throughput = Account.units(units) }
         }
-        let refusal = account.update { $0.throughput = Account.units(500, 9) }
+        let rejection = account.update { $0.throughput = Account.units(500, 9) }
         let ending =
             "Number of decreases today: 4. "
             + "Last decrease at Wednesday, July 25, 2018 8:48:14 PM UTC. "
             + "Next decrease can be made at Wednesday, July 25, 2018 9:48:14 PM UTC"
-        #expect(refusal?.hasSuffix(ending) == true, "\(refusal ?? "")")
+        #expect(rejection?.hasSuffix(ending) == true, "\(rejection ?? "")")
         #expect(account.update { $0.throughput = Account.units(500) } == nil)
-        let refusals = (90..<95 as Range<UInt64>).reversed().map { units in
+        let rejections = (90..<95 as Range<UInt64>).reversed().map { units in
             account.update {
                 $0.indexUpdates = [.update("index-1", Account.units(units), nil, nil)]
             } != nil
         }
-        #expect(refusals == [false, false, false, false, true])
+        #expect(rejections == [false, false, false, false, true])
         #expect(account.shown.globals[0].throughputDates.decreases == 4)
     }
 
@@ -138,9 +138,9 @@ private struct Account {
             account.pass(3_600)
         }
         account.pass(20 * 3_600 - 1)
-        let refusal = account.update { $0.billingMode = .payPerRequest }
+        let rejection = account.update { $0.billingMode = .payPerRequest }
         #expect(
-            refusal?.hasSuffix("Next update can be made at Thu Jul 26 00:00:00 UTC 2018") == true
+            rejection?.hasSuffix("Next update can be made at Thu Jul 26 00:00:00 UTC 2018") == true
         )
         account.pass(1)
         #expect(account.update { $0.billingMode = .payPerRequest } == nil)
@@ -204,8 +204,8 @@ private struct Account {
         #expect(account.inForce?.maxima == .init(readUnitsMax: 5, writeUnitsMax: 7))
         account.update { $0.onDemand = .init(readUnitsMax: -1) }
         #expect(account.shown.onDemand == .init(writeUnitsMax: 7))
-        let refusal = account.update { $0.onDemand = .init(readUnitsMax: 40_001) }
-        #expect(refusal?.contains("exceeds TableMaxReadCapacityUnits") == true)
+        let rejection = account.update { $0.onDemand = .init(readUnitsMax: 40_001) }
+        #expect(rejection?.contains("exceeds TableMaxReadCapacityUnits") == true)
     }
 
     @Test("an account has 80,000 units in a region") func quota() {
@@ -213,11 +213,11 @@ private struct Account {
         var other = CatalogSamples.record("films", Requests.plain, .active)
         other.settings.throughput = Account.units(40_000)
         _ = account.catalog.apply(.createTable(other), at: 2)
-        let refusal = account.update { $0.throughput = Account.units(39_901) }
-        let figures =
+        let rejection = account.update { $0.throughput = Account.units(39_901) }
+        let metrics =
             "reserved by the account: 40200. Limit: 80000. Current ReadCapacityUnits provisioned "
             + "for the table and indexes: 200. Requested: 40001."
-        #expect(refusal?.contains(figures) == true)
+        #expect(rejection?.contains(metrics) == true)
         #expect(account.update { $0.throughput = Account.units(39_900) } == nil)
     }
 
@@ -227,7 +227,7 @@ private struct Account {
         account.update {
             $0.replicas = [.update(region: "there")]
             let reads = [
-                ReplicaReads(index: nil, units: 7), ReplicaReads(index: "index-1", units: 8),
+                ReplicaReadCapacity(index: nil, units: 7), ReplicaReadCapacity(index: "index-1", units: 8),
             ]
             $0.replicaSettings = [ReplicaSettings(region: "there", reads: reads)]
         }
@@ -240,6 +240,6 @@ private struct Account {
         #expect(merged.sharedDigest == account.table.sharedDigest)
         #expect(account.inForce?.provisioned == Account.units(100, 20))
         account.update { $0.throughput = Account.units(200, 20) }
-        #expect(account.shown.replicas[0].reads == [ReplicaReads(index: "index-1", units: 8)])
+        #expect(account.shown.replicas[0].reads == [ReplicaReadCapacity(index: "index-1", units: 8)])
     }
 }

@@ -9,11 +9,11 @@ import Testing
 /// The catalog of region 1 and its leader's rounds, which are carried out at once.
 private struct Rounds {
     var catalog = CatalogSamples.catalog()
-    var rounds: CatalogRounds
+    var rounds: CatalogReconciler
     var now = Instant(nanoseconds: 1_000_000_000)
 
     init(delay: Nanoseconds = 0) {
-        self.rounds = CatalogRounds(
+        self.rounds = CatalogReconciler(
             region: RegionID(1),
             former: [],
             delay: delay,
@@ -23,24 +23,24 @@ private struct Rounds {
 
     mutating func apply(_ command: CatalogCommand) {
         _ = self.catalog.apply(command, at: self.catalog.version + 1)
-        for table in self.catalog.tables { self.rounds.changed(table) }
+        for table in self.catalog.tables { self.rounds.tableDidChange(table) }
     }
 
     /// Partitions of a table or index say that they are led.
     mutating func ready(_ id: TableID, besides silent: Int = 0) {
-        self.rounds.begin(now: self.now, wall: WallTime(nanoseconds: self.now.nanoseconds))
+        self.rounds.setTime(now: self.now, wall: WallTime(nanoseconds: self.now.nanoseconds))
         for partition in self.catalog.partitions(of: id).dropFirst(silent) {
-            _ = self.rounds.heard(partition.id, for: id)
+            _ = self.rounds.recordReady(partition.id, for: id)
         }
     }
 
     /// A round 100 ms later, as a line for each step.
     mutating func round() -> [String] {
         self.now = self.now + .milliseconds(100)
-        self.rounds.begin(now: self.now, wall: WallTime(nanoseconds: self.now.nanoseconds))
-        return self.rounds.round(self.catalog).map { step in
+        self.rounds.setTime(now: self.now, wall: WallTime(nanoseconds: self.now.nanoseconds))
+        return self.rounds.reconcile(self.catalog).map { step in
             switch step {
-            case .tell(let region, let table): return "tell \(region.rank) of \(table.name)"
+            case .sendRecord(let region, let table): return "tell \(region.rank) of \(table.name)"
             case .propose(let command):
                 self.apply(command)
                 return Self.text(command)
@@ -56,8 +56,8 @@ private struct Rounds {
             let indexes = table.options.globals.map { "\($0.name) \($0.status)" }
             return ([table.name, "\(table.status)"] + regions + indexes).joined(separator: ", ")
         case .deleteTable(let id, _, _): return "delete \(id.number)"
-        case .forgetSealed(let id): return "forget \(id.number)"
-        case .placeAnew(let id, _, _): return "place \(id.number) anew"
+        case .removeSealed(let id): return "forget \(id.number)"
+        case .recreatePartitions(let id, _, _): return "place \(id.number) anew"
         case .registerNode(let replica, _): return "register \(replica.node.index)"
         case .ring, .lineage: return "\(command)"
         }
@@ -113,7 +113,7 @@ private struct Rounds {
         rounds.ready(id)
         #expect(rounds.round().isEmpty, "the table's partitions have not given it what they hold")
         for partition in rounds.catalog.partitions(of: table.id) {
-            _ = rounds.rounds.heard(partition.id, for: id)
+            _ = rounds.rounds.recordReady(partition.id, for: id)
         }
         #expect(rounds.round() == ["music, active, index-1 active"])
     }
@@ -122,13 +122,13 @@ private struct Rounds {
         var rounds = Rounds()
         var record = CatalogSamples.record("music", Requests.plain, .active)
         record.global = CatalogSamples.global
-        record.global?.mark(RegionID(1), .active)
+        record.global?.setStatus(of: RegionID(1), to: .active)
         rounds.apply(.createTable(record))
         #expect(rounds.round() == ["tell 0 of music"])
         #expect(rounds.round() == ["tell 0 of music"])
         let table = rounds.catalog.tables[0]
         let version = try #require(table.global?.version)
-        rounds.rounds.heard(version, digest: table.sharedDigest, of: table, in: RegionID(0))
+        rounds.rounds.recordVersion(version, digest: table.sharedDigest, of: table, in: RegionID(0))
         #expect(rounds.round().isEmpty)
     }
 
@@ -137,15 +137,15 @@ private struct Rounds {
         var record = CatalogSamples.record("music", Requests.plain, .active)
         var global = GlobalState(CatalogSamples.global.id)
         global.replicas = [1, 2].map { RegionID($0) }.map {
-            let joined = Stamp(time: 1, region: global.id.region)
-            return .init(region: $0, status: .deleting, sponsor: $0, joined: joined, isFilled: true)
+            let joined = HybridTimestamp(time: 1, region: global.id.region)
+            return .init(region: $0, status: .deleting, backfillSource: $0, joined: joined, isBackfilled: true)
         }
         global.strong = StrongRegions(voters: [0, 1, 2].map { RegionID($0) }, hasWitness: false)
         record.global = global
         var rounds = Rounds()
         rounds.apply(.createTable(record))
         let table = rounds.catalog.tables[0]
-        rounds.rounds.heard(global.version, digest: table.sharedDigest, of: table, in: RegionID(2))
+        rounds.rounds.recordVersion(global.version, digest: table.sharedDigest, of: table, in: RegionID(2))
         #expect(global.lacksSurvivor(in: RegionID(1)))
         #expect(rounds.round() == ["tell 2 of music"], "it neither leaves nor stays")
         var last = global
@@ -157,17 +157,17 @@ private struct Rounds {
             complete: [],
             isReady: true
         )
-        last.mark(RegionID(1), .active)
+        last.setStatus(of: RegionID(1), to: .active)
         #expect(step == .change(last), "the last copy stays")
 
         func survival(since: WallTime) -> CatalogCommand? {
             let first = rounds.catalog.partitions(of: table.id)[0].id
             let report = PartitionReport(.survives, first, in: RegionID(1), at: since)
-            return rounds.rounds.survival(of: rounds.catalog.tables[0], by: report)
+            return rounds.rounds.soleSurvivorCommand(of: rounds.catalog.tables[0], by: report)
         }
         #expect(survival(since: WallTime(nanoseconds: 77)) == nil, "of a log that it had before")
         rounds.apply(try #require(survival(since: global.id.createdAt)))
-        #expect(rounds.catalog.tables[0].global?.isLast(RegionID(1)) == true)
+        #expect(rounds.catalog.tables[0].global?.isSoleSurvivor(RegionID(1)) == true)
         #expect(survival(since: global.id.createdAt) == nil)
     }
 }

@@ -39,7 +39,7 @@ enum CatalogSamples {
     private static var lapsed: TableRecord {
         var record = Self.record("again")
         record.global = Self.global
-        record.lapsed = Stamp(time: 8, region: RegionID(1))
+        record.backfillLostAt = HybridTimestamp(time: 8, region: RegionID(1))
         return record
     }
 
@@ -50,14 +50,14 @@ enum CatalogSamples {
         (state.dates.decreasedAt, state.dates.decreases, state.switches) = (time, 3, [time])
         state.overrides = [ReadOverride(region: RegionID(1))]
         (state.overrides[0].units, state.overrides[0].unitsMax) = (300, 400)
-        state.former = CapacityInForce(
+        state.former = EffectiveCapacity(
             mode: .payPerRequest,
             provisioned: .none,
             maxima: OnDemandThroughput(readUnitsMax: 5),
             warm: .newOnDemand
         )
-        state.insights = Insights(mode: .throttledKeys, enabledAt: time, changedAt: time)
-        state.scaling = [ScalingSettings(region: "here", isOfWrites: true, policy: "track")]
+        state.insights = ContributorInsightsState(mode: .throttledKeys, enabledAt: time, changedAt: time)
+        state.scaling = [ScalingSettings(region: "here", isWrite: true, policy: "track")]
         (state.scaling[0].unitsMax, state.scaling[0].scaleInCooldown) = (900, 60)
         var record = Self.record("provisioned")
         record.options.globals = [Self.index(1), Self.index(2)]
@@ -68,10 +68,10 @@ enum CatalogSamples {
     static let commands: [CatalogCommand] =
         Self.records.map { .createTable($0) } + [
             .deleteTable(TableID(300), version: 1 << 40, at: WallTime(nanoseconds: 1 << 60)),
-            .forgetSealed(TableID(300)),
+            .removeSealed(TableID(300)),
             .changeTable(Self.records[2]),
             .registerNode(ReplicaID(node: NodeID(4), incarnation: 2), boot: 1 << 40),
-            .placeAnew(TableID(1), lost: [TableID(1), TableID(1 << 40)], version: 1 << 40),
+            .recreatePartitions(TableID(1), lost: [TableID(1), TableID(1 << 40)], version: 1 << 40),
         ] + Self.lineage.map { .lineage($0) }
 
     private static let time = WallTime(nanoseconds: 1 << 60)
@@ -84,7 +84,7 @@ enum CatalogSamples {
         .begin(.merge(PartitionID(6), PartitionID(7)), .cold, at: Self.time),
         .drain(PartitionID(30)), .close(PartitionID(30)), .finish(PartitionID(30), at: Self.time),
         .abandon(PartitionID(32), at: Self.time),
-        .discharge(PartitionID(5), Discharge(indexes: true, regions: false, triggers: [9])),
+        .recordDelivery(PartitionID(5), RetiredDeliveryStatus(indexes: true, regions: false, triggers: [9])),
         .forget(PartitionID(5)),
     ]
 
@@ -117,7 +117,7 @@ enum CatalogSamples {
             createdAt: WallTime(nanoseconds: 8)
         )
         var global = GlobalState(id)
-        global.add(RegionID(1), sponsor: RegionID(0), at: WallTime(nanoseconds: 9))
+        global.add(RegionID(1), backfillSource: RegionID(0), at: WallTime(nanoseconds: 9))
         return global
     }
 
@@ -170,7 +170,7 @@ enum CatalogSamples {
         case (6, let table?):
             let lost = random.chance(1, outOf: 2) ? table.id : table.options.globals.first?.id
             let version = table.version - (isStale ? 1 : 0)
-            return .placeAnew(table.id, lost: [lost ?? table.id], version: version)
+            return .recreatePartitions(table.id, lost: [lost ?? table.id], version: version)
         default:
             return .registerNode(
                 ReplicaID(
@@ -295,7 +295,7 @@ enum CatalogSamples {
         let node = catalog.partitions(of: TableID(1))[0].replicas[0].node
         let next = ReplicaID(node: node, incarnation: 3)
         #expect(catalog.apply(.registerNode(next, boot: 7), at: 2) == .nodeReplaced(node))
-        #expect(catalog.current(node) == next)
+        #expect(catalog.currentReplica(on: node) == next)
         for partition in catalog.partitions(of: TableID(1)) {
             for replica in partition.replicas where replica.node == node {
                 #expect(replica == next)
@@ -303,7 +303,7 @@ enum CatalogSamples {
         }
         let old = ReplicaID(node: node, incarnation: 2)
         #expect(catalog.apply(.registerNode(old, boot: 8), at: 3) == .none)
-        #expect(catalog.current(node) == next)
+        #expect(catalog.currentReplica(on: node) == next)
     }
 
     @Test("a change is made whole, or not at all when another came before it")
@@ -345,13 +345,13 @@ enum CatalogSamples {
     }
 
     @Test("a table that is made anew has other partitions and indexes, and its id")
-    func placedAnew() throws {
+    func placedAgain() throws {
         var catalog = CatalogSamples.catalog(nodes: 3)
         var record = CatalogSamples.record("music")
         record.options.globals = [CatalogSamples.index(1), CatalogSamples.index(2)]
         _ = catalog.apply(.createTable(record), at: 1)
         let former = try #require(catalog.table(named: "music"))
-        let command = CatalogCommand.placeAnew(former.id, lost: [former.id], version: 1)
+        let command = CatalogCommand.recreatePartitions(former.id, lost: [former.id], version: 1)
         guard case .changed(let change) = catalog.apply(command, at: 2) else {
             Issue.record("it is not placed anew")
             return
@@ -371,7 +371,7 @@ enum CatalogSamples {
         #expect(catalog.checkInvariants() == [])
     }
 
-    @Test("an index is made anew without its table") func indexPlacedAnew() throws {
+    @Test("an index is made anew without its table") func indexPlacedAgain() throws {
         var catalog = CatalogSamples.catalog(nodes: 3)
         var record = CatalogSamples.record("music")
         record.options.globals = [CatalogSamples.index(1), CatalogSamples.index(2)]
@@ -379,7 +379,7 @@ enum CatalogSamples {
         let music = try #require(catalog.table(named: "music"))
         let former = music.options.globals.map(\.id)
         let places = catalog.partitions(of: music.id)
-        let command = CatalogCommand.placeAnew(music.id, lost: [former[1]], version: 1)
+        let command = CatalogCommand.recreatePartitions(music.id, lost: [former[1]], version: 1)
         guard case .changed(let change) = catalog.apply(command, at: 2) else {
             Issue.record("it is not placed anew")
             return
@@ -392,19 +392,19 @@ enum CatalogSamples {
     }
 
     @Test("who lost its disk since a partition was placed is no founder of its group")
-    func founders() {
+    func initialMembers() {
         var catalog = CatalogSamples.catalog(nodes: 3)
         _ = catalog.apply(.createTable(CatalogSamples.record("music")), at: 1)
         for node in 0..<2 {
             let next = ReplicaID(node: NodeID(UInt16(node)), incarnation: 2)
-            #expect(!catalog.isUnfounded(catalog.partitions(of: TableID(1))[0]))
+            #expect(!catalog.lacksInitialQuorum(catalog.partitions(of: TableID(1))[0]))
             _ = catalog.apply(.registerNode(next, boot: 7), at: UInt64(node) + 2)
         }
         _ = catalog.apply(.createTable(CatalogSamples.record("films")), at: 9)
         let former = catalog.partitions(of: TableID(1))[0]
         let later = catalog.partitions(of: TableID(9))[0]
-        #expect(catalog.isUnfounded(former) && !catalog.isUnfounded(later))
-        #expect(Set(catalog.founders(of: former).map(\.incarnation)) == [0, 1])
-        #expect(Set(catalog.founders(of: later)) == Set(later.replicas))
+        #expect(catalog.lacksInitialQuorum(former) && !catalog.lacksInitialQuorum(later))
+        #expect(Set(catalog.initialMembers(of: former).map(\.incarnation)) == [0, 1])
+        #expect(Set(catalog.initialMembers(of: later)) == Set(later.replicas))
     }
 }

@@ -71,14 +71,14 @@ import Testing
     private static func load(_ cluster: Cluster, at machine: Int, while isOn: @escaping () -> Bool)
     {
         guard isOn() else { return }
-        cluster.ask(Self.put("busy"), of: machine) { _ in }
+        cluster.send(Self.put("busy"), of: machine) { _ in }
         cluster.after(.milliseconds(10)) { [unowned cluster] in
             Self.load(cluster, at: machine, while: isOn)
         }
     }
 
     @Test("a copy is refilled though its snapshot takes longer than the log lasts")
-    func refillUnderLoad() throws {
+    func rebuildUnderLoad() throws {
         var plan = Cluster.Plan(seed: 1)
         plan.partitionsPerTable = 1
         plan.tune = {
@@ -90,7 +90,7 @@ import Testing
         let late = (leader + 1) % 3
         cluster.crash(late)
         for number in 0..<40 { cluster.insist(Self.put("k\(number)", padding: 256), of: leader) }
-        cluster.delay(leader, late, .milliseconds(10))
+        cluster.setLatency(from: leader, to: late, .milliseconds(10))
         var isLoaded = true
         Self.load(cluster, at: leader) { isLoaded }
         cluster.start(late)
@@ -152,7 +152,7 @@ import Testing
     func tombstones() {
         let cluster = Self.twoRegions(1, nodes: 1) {
             // Whatever is deleted was deleted long ago.
-            $0.exactClockZero? += 2 * LongRule.tombstoneAge.span
+            $0.exactClockZero? += 2 * LongTimeout.tombstoneAge.span
         }
         var isLoaded = true
         Self.load(cluster, at: 0) { isLoaded }

@@ -26,7 +26,7 @@ final class Nemesis {
         self.cluster.healAll()
         for machine in self.machines {
             for other in self.machines {
-                self.cluster.delay(machine, other, nil)
+                self.cluster.setLatency(from: machine, to: other, nil)
             }
             self.cluster.resume(machine)
             if !self.cluster.machines[machine].isAlive { self.cluster.start(machine) }
@@ -64,13 +64,13 @@ final class Nemesis {
         case 3:
             let other = self.any()
             guard one != other else { return }
-            self.cluster.cut(one, other)
-            self.later(span) { self.cluster.heal(one, other) }
+            self.cluster.cut(from: one, to: other)
+            self.later(span) { self.cluster.heal(from: one, to: other) }
         case 4:
             let other = self.any()
             guard one != other else { return }
-            self.cluster.delay(one, other, self.random.below(.milliseconds(250)))
-            self.later(span) { self.cluster.delay(one, other, nil) }
+            self.cluster.setLatency(from: one, to: other, self.random.below(.milliseconds(250)))
+            self.later(span) { self.cluster.setLatency(from: one, to: other, nil) }
         default:
             let other = self.any()
             guard one != other else { return }
@@ -114,7 +114,7 @@ final class Nemesis {
             clients.verify()
             deleting.verify()
             #expect(cluster.waitingCount == 0, "SEED=\(seed)")
-            #expect(cluster.agrees(on: "music", in: 0..<1), "SEED=\(seed)")
+            #expect(cluster.hasConverged(on: "music", in: 0..<1), "SEED=\(seed)")
             #expect(cluster.violations == [])
         }
     }

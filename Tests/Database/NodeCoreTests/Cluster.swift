@@ -9,8 +9,8 @@ import Testing
 ///
 /// Messages travel as bytes, as between processes, and after every turn the simulator looks whether
 /// the promises of Raft and of leases are kept: see ``violations``.
-typealias Cluster = SteeredCluster
-typealias Outcome = SteeredCluster.Reply
+typealias Cluster = ScriptedCluster
+typealias Outcome = ScriptedCluster.Reply
 
 extension Cluster {
     /// What tests vary of a cluster; regions are called `region-0` and so on.
@@ -77,7 +77,7 @@ extension Cluster {
     func insist(_ operation: Operation, of machine: Int) -> Outcome {
         var last = Outcome.lost
         for _ in 0..<40 {
-            last = self.ask(operation, of: machine)
+            last = self.send(operation, of: machine)
             if last.isSuccess { return last }
             self.run(for: .milliseconds(100))
         }
@@ -92,8 +92,8 @@ extension Cluster {
         let right = Array(right)
         for one in left {
             for other in right where one != other {
-                self.cut(one, other)
-                self.cut(other, one)
+                self.cut(from: one, to: other)
+                self.cut(from: other, to: one)
             }
         }
     }
@@ -102,7 +102,7 @@ extension Cluster {
 
     func healAll() {
         for from in self.machines.indices {
-            for to in self.machines.indices where from != to { self.heal(from, to) }
+            for to in self.machines.indices where from != to { self.heal(from: from, to: to) }
         }
     }
 
@@ -161,14 +161,14 @@ extension Outcome {
 
     /// The item that a GetItem found.
     var item: Item? {
-        guard case .getItem(let answer)? = self.response else { return nil }
-        return answer.item
+        guard case .getItem(let response)? = self.response else { return nil }
+        return response.item
     }
 
     /// What a write returned.
     var attributes: Item? {
-        guard case .itemChanged(let answer)? = self.response else { return nil }
-        return answer.attributes
+        guard case .itemChanged(let response)? = self.response else { return nil }
+        return response.attributes
     }
 
     var page: PageResponse? {

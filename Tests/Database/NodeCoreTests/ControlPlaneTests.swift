@@ -16,12 +16,12 @@ import Testing
         var catalog = CatalogSamples.catalog()
         var record = CatalogSamples.record("music", Requests.plain, .active)
         record.global = CatalogSamples.global
-        record.global?.mark(RegionID(1), status)
+        record.global?.setStatus(of: RegionID(1), to: status)
         adjust(&record)
         _ = catalog.apply(.createTable(record), at: 1)
         return ControlPlane(
             catalog,
-            CatalogRounds(
+            CatalogReconciler(
                 region: RegionID(1),
                 former: [],
                 delay: 0,
@@ -34,7 +34,7 @@ import Testing
         )
     }
 
-    private func refusal(_ plane: ControlPlane, _ operation: TableOperation) -> String? {
+    private func rejection(_ plane: ControlPlane, _ operation: TableOperation) -> String? {
         do throws(ServiceError) {
             _ = try plane.decide(operation)
             return nil
@@ -46,7 +46,7 @@ import Testing
     @Test("a change names the version of the table that it was made of") func versions() throws {
         let plane = Self.plane(.active)
         let decision = try plane.decide(.delete("music"))
-        guard case .propose(.changeTable(let next), table: "music", answer: nil) = decision else {
+        guard case .propose(.changeTable(let next), table: "music", response: nil) = decision else {
             return #expect(Bool(false), "\(decision)")
         }
         #expect(next.version == 1)
@@ -55,36 +55,36 @@ import Testing
 
     @Test("a replica that leaves is being deleted, whatever is asked of it") func leaving() {
         let plane = Self.plane(.deleting)
-        #expect(refusal(plane, .delete("music"))?.contains("being deleted") == true)
-        let question = TableOptionOperation.describeTimeToLive(table: "music")
-        #expect(refusal(plane, .option(question))?.contains("DELETING") == true)
+        #expect(rejection(plane, .delete("music"))?.contains("being deleted") == true)
+        let query = TableOptionOperation.describeTimeToLive(table: "music")
+        #expect(rejection(plane, .option(query))?.contains("DELETING") == true)
     }
 
     @Test("one that is being filled is being created") func joining() {
         let plane = Self.plane(.creating)
-        #expect(refusal(plane, .delete("music"))?.contains("being created") == true)
-        let question = TableOptionOperation.describeTimeToLive(table: "music")
-        #expect(refusal(plane, .option(question))?.contains("CREATING") == true)
+        #expect(rejection(plane, .delete("music"))?.contains("being created") == true)
+        let query = TableOptionOperation.describeTimeToLive(table: "music")
+        #expect(rejection(plane, .option(query))?.contains("CREATING") == true)
     }
 
     @Test("a replica that its region protects is not deleted from another") func protectedReplica()
     {
         var removal = UpdateTableRequest(table: "music")
         removal.replicas = [.delete(region: "there")]
-        #expect(refusal(Self.plane(.active), .update(removal)) == nil)
+        #expect(rejection(Self.plane(.active), .update(removal)) == nil)
         let plane = Self.plane(.active) { record in
             var there = record
             there.settings.isDeletionProtected = true
             let time = WallTime(nanoseconds: 9)
-            there = there.stamped(asChangeOf: record, by: RegionID(0), at: time)
+            there = there.timestamped(asChangeOf: record, by: RegionID(0), at: time)
             record = record.merged(with: there.shared)
         }
-        #expect(refusal(plane, .update(removal))?.contains("protected") == true)
+        #expect(rejection(plane, .update(removal))?.contains("protected") == true)
     }
 
     @Test("a protected table stays") func protection() {
         let plane = Self.plane(.active) { $0.settings.isDeletionProtected = true }
-        #expect(refusal(plane, .delete("music"))?.contains("protected") == true)
+        #expect(rejection(plane, .delete("music"))?.contains("protected") == true)
     }
 
     @Test("both hold of the last replica, too", arguments: [ReplicaStatus.creating, .deleting])
@@ -98,7 +98,7 @@ import Testing
         )
         var update = UpdateTableRequest(table: "music")
         update.replicas = [.create(region: "there")]
-        #expect(refusal(plane, .update(update))?.contains("in use") == true)
+        #expect(rejection(plane, .update(update))?.contains("in use") == true)
     }
 
     @Test("of destinations that were switched off a table keeps the latest")

@@ -67,7 +67,7 @@ import Testing
         let requests = self.requests(table)
         var outcomes: [Int: Outcome] = [:]
         for (place, request) in requests.enumerated() {
-            cluster.ask(request, of: catalog) { outcomes[place] = $0 }
+            cluster.send(request, of: catalog) { outcomes[place] = $0 }
         }
         cluster.run(for: .milliseconds(20))
         #expect(outcomes.isEmpty)
@@ -87,11 +87,11 @@ import Testing
         let catalog = try #require(cluster.catalogLeader(knownTo: 0))
         let leaders = (0..<3).compactMap { cluster.leader(of: "music", partition: $0) }
         let slow = try #require(leaders.first { $0 != catalog })
-        cluster.delay(slow, catalog, .milliseconds(100))
+        cluster.setLatency(from: slow, to: catalog, .milliseconds(100))
         var request = ScanRequest(table: "music")
         request.consistentRead = true
         var outcome: Outcome?
-        cluster.ask(.scan(request), of: catalog) { outcome = $0 }
+        cluster.send(.scan(request), of: catalog) { outcome = $0 }
         cluster.run(for: .milliseconds(10))
         cluster.insist(.table(.delete("music")), of: catalog)
         #expect(outcome == nil)
@@ -106,10 +106,10 @@ import Testing
         let cluster = Cluster.withTable("music", plan)
         let (table, leader, catalog) = try self.tableLedElsewhere(cluster)
         let asked = 3 - leader - catalog
-        cluster.delay(asked, leader, .milliseconds(100))
+        cluster.setLatency(from: asked, to: leader, .milliseconds(100))
         var errors: [ServiceError?] = []
         for request in self.requests(table) where !request.isRead {
-            cluster.ask(request, of: asked) { errors.append($0.error) }
+            cluster.send(request, of: asked) { errors.append($0.error) }
         }
         cluster.insist(.table(.delete(table)), of: catalog)
         _ = cluster.run(within: .seconds(10)) { cluster.waitingCount == 0 }
@@ -148,7 +148,7 @@ import Testing
             }
         }
         var outcome: Outcome?
-        cluster.ask(request, of: coordinator) { outcome = $0 }
+        cluster.send(request, of: coordinator) { outcome = $0 }
         cluster.run(for: .milliseconds(100))
         cluster.insist(
             .table(.delete("music")),
@@ -175,7 +175,7 @@ import Testing
             }
         }
         var outcome: Outcome?
-        cluster.ask(request, of: coordinator) { outcome = $0 }
+        cluster.send(request, of: coordinator) { outcome = $0 }
         cluster.run(for: .milliseconds(100))
         let catalog = try #require(cluster.catalogLeader(knownTo: 0))
         cluster.insist(.table(.delete("films")), of: catalog)
@@ -186,14 +186,14 @@ import Testing
         #expect(cluster.violations == [])
     }
 
-    @Test("nor is one refused that may have been decided there") func answerLost() throws {
+    @Test("nor is one refused that may have been decided there") func respondLost() throws {
         let cluster = self.cluster(partitions: 4)
         let (request, coordinator, value) = try self.transaction(cluster)
         cluster.filter = { message, _, _ in
             if case .workDone(_, .transaction(.committed)) = message { false } else { true }
         }
         var outcome: Outcome?
-        cluster.ask(request, of: coordinator) { outcome = $0 }
+        cluster.send(request, of: coordinator) { outcome = $0 }
         // The other partition asks the home, and writes its part.
         cluster.run(for: .seconds(4))
         #expect(value() == 1 && outcome == nil)
@@ -219,10 +219,10 @@ import Testing
         self.make(table, cluster, at: catalog)
         cluster.insist(Requests.put(table, Requests.item("b", value: 2)), of: catalog)
         for round in 0..<2 {
-            let read = cluster.ask(Requests.get(table, Requests.key("a")), of: leader)
+            let read = cluster.send(Requests.get(table, Requests.key("a")), of: leader)
             #expect(read.item == nil, "round \(round)")
             let item = Requests.item("c", value: round)
-            if cluster.ask(Requests.put(table, item), of: leader).isSuccess {
+            if cluster.send(Requests.put(table, item), of: leader).isSuccess {
                 let found = cluster.insist(Requests.get(table, Requests.key("c")), of: catalog)
                 #expect(found.item == item, "round \(round)")
             }
@@ -233,7 +233,7 @@ import Testing
             cluster.run(for: .seconds(7))
         }
         cluster.healAll()
-        #expect(cluster.run(within: .seconds(10)) { cluster.isWhole(0) } != nil)
+        #expect(cluster.run(within: .seconds(10)) { cluster.isFullyReplicated(0) } != nil)
         cluster.run(for: .seconds(1))
         #expect(cluster.insist(Requests.get(table, Requests.key("b")), of: leader).item?.value == 2)
         #expect(cluster.violations == [])
@@ -251,9 +251,9 @@ import Testing
         update.indexUpdates = [.create(CatalogSamples.index(1))]
         cluster.insist(.table(.update(update)), of: catalog)
         cluster.run(for: .milliseconds(5))
-        cluster.delay(catalog, late, .milliseconds(300))
+        cluster.setLatency(from: catalog, to: late, .milliseconds(300))
         let took = cluster.run(within: .seconds(5)) {
-            cluster.ask(.table(.describe("music")), of: catalog).table?.globals[0].status == .active
+            cluster.send(.table(.describe("music")), of: catalog).table?.globals[0].status == .active
         }
         #expect(took != nil)
         var scan = ScanRequest(table: "music")
@@ -262,10 +262,10 @@ import Testing
         query.index = scan.index
         query.bindings.values = [.init(placeholder: Array(":g".utf8), value: "a")]
         for request in [DynamoAPI.Operation.scan(scan), .query(query)] {
-            cluster.ask(request, of: late) { #expect($0.error == nil) }
+            cluster.send(request, of: late) { #expect($0.error == nil) }
         }
         #expect(cluster.run(within: .seconds(10)) { cluster.waitingCount == 0 } != nil)
         scan.index = "other"
-        #expect(cluster.ask(.scan(scan), of: late).error?.kind == .validation)
+        #expect(cluster.send(.scan(scan), of: late).error?.kind == .validation)
     }
 }

@@ -19,7 +19,7 @@ import Testing
     }
 
     private static func deny(_ tables: DeniedTables, _ cluster: Cluster, in region: Int = 1) {
-        for node in 3 * region..<3 * region + 3 { cluster.put(.deny(tables), to: node) }
+        for node in 3 * region..<3 * region + 3 { cluster.deliver(.deny(tables), to: node) }
     }
 
     /// The ranks of the table's regions, as each region has them.
@@ -41,7 +41,7 @@ import Testing
         for seed in Seeds.first(2) {
             let cluster = Self.sharing(seed)
             // Only region 0 gets this from it.
-            _ = cluster.begin(.pauseReplication(from: 1, to: 2))
+            _ = cluster.inject(.pauseReplication(from: 1, to: 2))
             Self.write("before", cluster, in: 1)
             Self.deny(.all, cluster)
             cluster.run(for: .milliseconds(9_800))

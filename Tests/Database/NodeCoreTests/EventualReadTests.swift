@@ -41,9 +41,9 @@ import Testing
     )
 
     /// How many of some reads showed less than what was acknowledged before they began.
-    private func staleReads(_ way: Way, leadersAnswer: Bool) -> Int {
+    private func staleReads(_ way: Way, leadersResponse: Bool) -> Int {
         var plan = Cluster.Plan(seed: 7)
-        plan.tune = { $0.leadersAnswerReads = leadersAnswer }
+        plan.tune = { $0.readsFromLeader = leadersResponse }
         let cluster = Cluster(plan)
         var create = CreateTableRequest(table: "music", schema: Requests.sorted)
         create.locals = [Self.byValue]
@@ -53,7 +53,7 @@ import Testing
         for value in 1...60 {
             let put = Requests.put("music", Requests.item("song", 1, value: value))
             cluster.insist(put, of: value % 3)
-            let read = cluster.ask(way.operation, of: (value + 1 + value / 3 % 2) % 3)
+            let read = cluster.send(way.operation, of: (value + 1 + value / 3 % 2) % 3)
             #expect(read.isSuccess, "\(read)")
             if read.values != [value] { stale += 1 }
         }
@@ -63,11 +63,11 @@ import Testing
 
     @Test("any replica answers, so some show what was before", arguments: Way.allCases)
     func anyReplica(way: Way) {
-        #expect(self.staleReads(way, leadersAnswer: false) > 0)
+        #expect(self.staleReads(way, leadersResponse: false) > 0)
     }
 
     @Test("a replica that is being filled shows nobody what it has so far")
-    func refill() throws {
+    func rebuild() throws {
         var plan = Cluster.Plan(seed: 7)
         plan.partitionsPerTable = 1
         plan.near = .milliseconds(2)
@@ -82,8 +82,8 @@ import Testing
         var seen: Set<Int?> = []
         let took = cluster.run(within: .seconds(10)) {
             let get = Requests.get("music", Requests.key("song"), isConsistent: false)
-            cluster.ask(get, of: node) { if $0.isSuccess { seen.insert($0.item?.value) } }
-            return cluster.isWhole(0)
+            cluster.send(get, of: node) { if $0.isSuccess { seen.insert($0.item?.value) } }
+            return cluster.isFullyReplicated(0)
         }
         #expect(took != nil && seen == [60])
         #expect(cluster.violations == [])
@@ -91,7 +91,7 @@ import Testing
 
     @Test("leaders answer where the topology says so: nothing is stale", arguments: Way.allCases)
     func leaders(way: Way) {
-        #expect(self.staleReads(way, leadersAnswer: true) == 0)
+        #expect(self.staleReads(way, leadersResponse: true) == 0)
     }
 }
 
@@ -99,8 +99,8 @@ extension Outcome {
     /// The attribute `v` of every item that a read gave.
     fileprivate var values: [Int?] {
         switch self.response {
-        case .getItem(let answer): [answer.item?.value]
-        case .batchGetItem(let answer): answer.results.flatMap(\.items).map(\.value)
+        case .getItem(let response): [response.item?.value]
+        case .batchGetItem(let response): response.results.flatMap(\.items).map(\.value)
         case .page(let page): (page.items ?? []).map(\.value)
         default: []
         }

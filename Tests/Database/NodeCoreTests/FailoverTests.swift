@@ -33,18 +33,18 @@ import Testing
     }
 
     @Test("a read whose answer is lost with the stream back is asked again at once")
-    func answerLost() throws {
+    func respondLost() throws {
         let cluster = self.cluster(1)
         cluster.insist(Requests.put("music", Requests.item("a", value: 1)), of: 0)
         let leader = try #require(cluster.leader(of: "music", partition: 0))
         var lost = 0
         cluster.filter = { message, _, _ in
-            guard case .operationAnswer = message, lost == 0 else { return true }
+            guard case .operationResponse = message, lost == 0 else { return true }
             lost += 1
             return false
         }
         let get = Requests.get("music", Requests.key("a"))
-        let read = cluster.ask(get, of: (leader + 1) % 3, patience: .milliseconds(500))
+        let read = cluster.send(get, of: (leader + 1) % 3, timeout: .milliseconds(500))
         #expect(lost == 1)
         #expect(read.item?.value == 1, "\(read)")
     }
@@ -66,7 +66,7 @@ import Testing
             cluster.run(for: .seconds(1))
             clients.verify()
             #expect(clients.acknowledged > 100 && clients.reads > 100)
-            #expect(cluster.agrees(on: "music", in: 0..<1), "SEED=\(seed)")
+            #expect(cluster.hasConverged(on: "music", in: 0..<1), "SEED=\(seed)")
             #expect(cluster.violations == [])
         }
     }
@@ -91,7 +91,7 @@ import Testing
             cluster.run(for: .milliseconds(80 + 60 * (seed - 1)))
             cluster.insist(Requests.put("music", Requests.item("song", value: 1)), of: 0)
             let took = cluster.run(within: .seconds(20)) {
-                cluster.agrees(on: "music", in: 0..<2)
+                cluster.hasConverged(on: "music", in: 0..<2)
             }
             #expect(took ?? .max < .milliseconds(700), "SEED=\(seed)")
             #expect(cluster.violations == [])
@@ -99,7 +99,7 @@ import Testing
     }
 
     @Test("a node that starts again takes no answer that was meant for its former process")
-    func answersToTheDead() throws {
+    func responsesToTheDead() throws {
         for seed in Seeds.first(3) {
             let cluster = self.cluster(seed)
             let leader = try #require(cluster.leader(of: "music", partition: 0))
@@ -109,21 +109,21 @@ import Testing
                 cluster.insist(Requests.put("music", item), of: leader)
             }
             // What the dead process asked for commits when the new one has asked already.
-            cluster.delay(leader, asked, .milliseconds(50))
-            cluster.delay(other, leader, .milliseconds(200))
+            cluster.setLatency(from: leader, to: asked, .milliseconds(50))
+            cluster.setLatency(from: other, to: leader, .milliseconds(200))
             for number in 0..<20 {
                 let item = Requests.item("late-\(number)", value: 1)
-                cluster.ask(Requests.put("music", item), of: asked) { _ in }
+                cluster.send(Requests.put("music", item), of: asked) { _ in }
             }
             cluster.run(for: .milliseconds(3))
             cluster.crash(asked)
-            cluster.delay(leader, asked, nil)
-            cluster.delay(asked, leader, .milliseconds(60))
+            cluster.setLatency(from: leader, to: asked, nil)
+            cluster.setLatency(from: asked, to: leader, .milliseconds(60))
             cluster.start(asked)
             var values: [Int?] = []
             for number in 0..<20 {
                 let get = Requests.get("music", Requests.key("there-\(number)"))
-                cluster.ask(get, of: asked) { outcome in
+                cluster.send(get, of: asked) { outcome in
                     values.append(outcome.item?.value)
                     #expect(outcome.item?.value == number, "SEED=\(seed): \(outcome)")
                 }
@@ -143,7 +143,7 @@ import Testing
         cluster.spread("music", to: 1..<2)
         cluster.run(for: .seconds(2))
         for machine in cluster.machines {
-            cluster.put(.pauseReplication(to: [RegionID(1)]), to: machine.index)
+            cluster.deliver(.pauseReplication(to: [RegionID(1)]), to: machine.index)
         }
         cluster.insist(Requests.put("music", Requests.item("held", value: 1)), of: 0)
         let written = cluster.now
@@ -176,7 +176,7 @@ import Testing
             clients.stop()
             cluster.run(for: .seconds(1))
             clients.verify()
-            #expect(cluster.agrees(on: "music", in: 0..<1), "SEED=\(seed)")
+            #expect(cluster.hasConverged(on: "music", in: 0..<1), "SEED=\(seed)")
             #expect(cluster.violations == [])
         }
     }
@@ -207,7 +207,7 @@ import Testing
             clients.verify()
             others.verify()
             #expect(cluster.waitingCount == 0, "SEED=\(seed)")
-            #expect(cluster.agrees(on: "music", in: 0..<1), "SEED=\(seed)")
+            #expect(cluster.hasConverged(on: "music", in: 0..<1), "SEED=\(seed)")
             #expect(cluster.violations == [])
         }
     }
@@ -228,7 +228,7 @@ import Testing
             cluster.run(for: .milliseconds(cluster.random.below(1_000)))
             cluster.resume(follower)
             cluster.run(for: .seconds(2))
-            #expect(cluster.agrees(on: "music", in: 0..<1), "SEED=\(seed)")
+            #expect(cluster.hasConverged(on: "music", in: 0..<1), "SEED=\(seed)")
             #expect(cluster.violations == [])
         }
     }
@@ -253,7 +253,7 @@ import Testing
             cluster.run(for: .seconds(2))
             clients.verify()
             deleting.verify()
-            #expect(cluster.agrees(on: "music", in: 0..<1), "SEED=\(seed)")
+            #expect(cluster.hasConverged(on: "music", in: 0..<1), "SEED=\(seed)")
             #expect(cluster.violations == [])
         }
     }
@@ -266,7 +266,7 @@ import Testing
         cluster.run(for: .milliseconds(100))
         for machine in 0..<3 {
             cluster.start(machine)
-            if isKnown { cluster.put(.startedTogether, to: machine) }
+            if isKnown { cluster.deliver(.startedTogether, to: machine) }
         }
         cluster.run(for: .milliseconds(400))
         #expect(cluster.leaders(of: "music", in: 0).count == (isKnown ? 1 : 0))
@@ -280,7 +280,7 @@ import Testing
             let cluster = self.cluster(seed)
             for from in 0..<3 {
                 for to in 0..<3 where from != to {
-                    cluster.delay(from, to, cluster.random.below(.milliseconds(180)))
+                    cluster.setLatency(from: from, to: to, cluster.random.below(.milliseconds(180)))
                 }
             }
             let clients = self.counters(cluster)
@@ -313,17 +313,17 @@ import Testing
                 }
                 // Word to the leader is slow; the others take their time among themselves.
                 let others = (0..<3).filter { $0 != leader }
-                for other in others { cluster.delay(other, leader, .milliseconds(170)) }
+                for other in others { cluster.setLatency(from: other, to: leader, .milliseconds(170)) }
                 let near = .milliseconds(5) + cluster.random.below(.milliseconds(30))
-                cluster.delay(others[0], others[1], near)
-                cluster.delay(others[1], others[0], near)
+                cluster.setLatency(from: others[0], to: others[1], near)
+                cluster.setLatency(from: others[1], to: others[0], near)
                 cluster.run(for: .milliseconds(500))
                 cluster.pause(leader)
                 cluster.run(for: .milliseconds(700) + cluster.random.below(.milliseconds(70)))
                 cluster.resume(leader)
                 cluster.run(for: .milliseconds(700))
                 for from in 0..<3 {
-                    for to in 0..<3 { cluster.delay(from, to, nil) }
+                    for to in 0..<3 { cluster.setLatency(from: from, to: to, nil) }
                 }
                 cluster.run(for: .milliseconds(300))
             }
@@ -341,7 +341,7 @@ import Testing
         cluster.isolate(2)
         cluster.run(for: .seconds(2))
         var outcome: Outcome?
-        cluster.ask(Requests.get("nothing", Requests.key("a")), of: 2) { outcome = $0 }
+        cluster.send(Requests.get("nothing", Requests.key("a")), of: 2) { outcome = $0 }
         cluster.run(for: .seconds(10))
         #expect(outcome?.error != nil)
         #expect(cluster.violations == [])
@@ -370,7 +370,7 @@ import Testing
             )
             var scan = ScanRequest(table: "music")
             scan.consistentRead = true
-            var answers = 0
+            var responses = 0
             var successes = 0
             for machine in 0..<5 where cluster.machines[machine].isAlive {
                 for operation in [
@@ -379,18 +379,18 @@ import Testing
                     .batchGetItem(BatchGetItemRequest(tables: [share])),
                     .batchWriteItem(batch), .scan(scan),
                 ] {
-                    cluster.ask(operation, of: machine) { _ in answers += 1 }
+                    cluster.send(operation, of: machine) { _ in responses += 1 }
                 }
                 let get = Requests.get("music", Requests.key("a"), isConsistent: false)
                 for operation in [get, .batchGetItem(weak)] {
-                    cluster.ask(operation, of: machine) { outcome in
-                        answers += 1
+                    cluster.send(operation, of: machine) { outcome in
+                        responses += 1
                         if outcome.isSuccess { successes += 1 }
                     }
                 }
             }
             cluster.run(for: .seconds(9))
-            #expect(answers == 21 && successes == 6, "SEED=\(seed)")
+            #expect(responses == 21 && successes == 6, "SEED=\(seed)")
             #expect(cluster.waitingCount == 0)
             #expect(cluster.violations == [])
         }
@@ -405,7 +405,7 @@ import Testing
             cluster.pause(leader)
             var outcome: Outcome?
             let asked = (leader + 1) % 3
-            cluster.ask(Requests.get("music", Requests.key("a")), of: asked) { outcome = $0 }
+            cluster.send(Requests.get("music", Requests.key("a")), of: asked) { outcome = $0 }
             let took = cluster.run(within: .seconds(3)) { outcome != nil }
             #expect(took != nil, "SEED=\(seed)")
             #expect(outcome?.item?.value == 1, "SEED=\(seed)")

@@ -118,20 +118,20 @@ import Testing
         }
         for _ in 0..<3 {
             try take(256 << 10)
-            reader.rest()
+            reader.shrinkBuffer()
             try take(10)
             #expect(reader.capacity >= 256 << 10)
         }
-        reader.rest()
+        reader.shrinkBuffer()
         try take(10)
-        reader.rest()
+        reader.shrinkBuffer()
         try take(10)
-        #expect(reader.capacity <= FrameReader.restingCapacity)
+        #expect(reader.capacity <= FrameReader.idleCapacity)
     }
 
     @Test("another cluster's hello, or none, is foreign, wherever it differs")
     func foreignHello() {
-        for index in 0..<Self.hello.count - 2 - FrameFormat.answerSize {
+        for index in 0..<Self.hello.count - 2 - FrameFormat.responseSize {
             var stream = Self.stream
             stream[index] ^= 1
             let reading = Reading([stream[...]])

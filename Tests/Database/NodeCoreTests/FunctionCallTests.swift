@@ -8,7 +8,7 @@ import Testing
 
 /// What the nodes of a cluster have their hosts call, when functions hang and tables go.
 @Suite("Calls of functions") struct FunctionCallTests {
-    private static let done = FunctionAnswer.done(failures: [], state: nil)
+    private static let done = FunctionResponse.done(failures: [], state: nil)
 
     private func cluster(nodes: Int = 3, partitions: Int = 1) -> Cluster {
         var plan = Cluster.Plan(seed: 1)
@@ -38,12 +38,12 @@ import Testing
         let cluster = self.cluster()
         var isThere = false
         var values: Set<Int?> = []
-        cluster.takeCalls { [unowned cluster] call, node in
+        cluster.interceptFunctionCalls { [unowned cluster] call, node in
             guard isThere, case .exported(let changes, _) = call.event else {
-                return cluster.put(.answered(call.id, .failed("not there")), to: node)
+                return cluster.deliver(.functionReturned(call.id, .failed("not there")), to: node)
             }
             values.formUnion(changes.map(\.current?.value))
-            cluster.put(.answered(call.id, Self.done), to: node)
+            cluster.deliver(.functionReturned(call.id, Self.done), to: node)
         }
         cluster.insist(self.kinesis(.enable(nil), "stream"), of: 0)
         cluster.run(for: .milliseconds(10))
@@ -64,27 +64,27 @@ import Testing
     func exportWaitsForPartitions() throws {
         let cluster = self.cluster(partitions: 4)
         var values: Set<Int?> = []
-        cluster.takeCalls { [unowned cluster] call, node in
+        cluster.interceptFunctionCalls { [unowned cluster] call, node in
             guard case .exported(let changes, _) = call.event else { return }
             values.formUnion(changes.map(\.current?.value))
-            cluster.put(.answered(call.id, Self.done), to: node)
+            cluster.deliver(.functionReturned(call.id, Self.done), to: node)
         }
         let first = try #require(cluster.catalogLeader(knownTo: 0))
         let late = try #require(
             cluster.leaders(of: "music", in: 0).values.filter { $0 != first }.min()
         )
-        cluster.delay(first, late, .milliseconds(200))
+        cluster.setLatency(from: first, to: late, .milliseconds(200))
         cluster.insist(self.kinesis(.enable(nil), "stream"), of: first)
         func says(_ status: String) -> Bool {
-            let answer = cluster.ask(.table(.option(.describeKinesis(table: "music"))), of: first)
-            guard case .written(let bytes)? = answer.response else { return false }
+            let response = cluster.send(.table(.option(.describeKinesis(table: "music"))), of: first)
+            guard case .preencoded(let bytes)? = response.response else { return false }
             return String(decoding: bytes, as: UTF8.self).contains(status)
         }
         #expect(says("ENABLING"))
         for _ in 0..<200 where !says("ACTIVE") { cluster.run(for: .milliseconds(10)) }
         #expect(says("ACTIVE"))
         for number in 0..<20 {
-            cluster.ask(Requests.put("music", Requests.item("k\(number)", value: number)), of: late)
+            cluster.send(Requests.put("music", Requests.item("k\(number)", value: number)), of: late)
             {
                 #expect($0.isSuccess)
             }
@@ -102,7 +102,7 @@ import Testing
     ) throws {
         var update = UpdateTableRequest(table: "music")
         update.stream = .enable(.newImage)
-        _ = cluster.ask(.table(.update(update)), of: 0)
+        _ = cluster.send(.table(.update(update)), of: 0)
         let stream = try #require(StreamConsumer(cluster: cluster).list("music").first)
         cluster.insist(.table(.trigger(.create(stream, start, settings))), of: 0)
         cluster.run(for: .milliseconds(10))
@@ -115,20 +115,20 @@ import Testing
     func latestAndClocks(isMadeAhead: Bool) throws {
         let cluster = self.cluster()
         var taken: [Int?] = []
-        cluster.takeCalls { [unowned cluster] call, node in
+        cluster.interceptFunctionCalls { [unowned cluster] call, node in
             if case .changes(let changes, _, _) = call.event, call.function == "late" {
                 taken += changes.map(\.current?.value)
             }
-            cluster.put(.answered(call.id, Self.done), to: node)
+            cluster.deliver(.functionReturned(call.id, Self.done), to: node)
         }
         try self.trigger(cluster, [.function("early")])
         self.put(0..<3, cluster)
         cluster.run(for: .seconds(1))
-        let ahead = isMadeAhead ? cluster.begin(.regionClock(region: 0, by: 1_000_000_000)) : nil
+        let ahead = isMadeAhead ? cluster.inject(.regionClock(region: 0, by: 1_000_000_000)) : nil
         try self.trigger(cluster, [.function("late")], from: .latest)
         cluster.run(for: .milliseconds(300))
         if let ahead { cluster.heal(ahead) }
-        _ = cluster.begin(.regionClock(region: 0, by: -30_000_000_000))
+        _ = cluster.inject(.regionClock(region: 0, by: -30_000_000_000))
         self.put(3..<6, cluster)
         cluster.run(for: .seconds(1))
         #expect(taken == [3, 4, 5])
@@ -141,12 +141,12 @@ import Testing
     func placeInEndedStream(start: Trigger.Start) throws {
         let cluster = self.cluster()
         var taken: [Int?] = []
-        cluster.takeCalls { [unowned cluster] call, node in
+        cluster.interceptFunctionCalls { [unowned cluster] call, node in
             if case .changes(let changes, _, _) = call.event, call.function == "late" {
                 taken += changes.map(\.current?.value)
             }
             cluster.after(.milliseconds(200)) {
-                cluster.put(.answered(call.id, Self.done), to: node)
+                cluster.deliver(.functionReturned(call.id, Self.done), to: node)
             }
         }
         try self.trigger(cluster, [.function("early")])
@@ -165,9 +165,9 @@ import Testing
     func cutOffFromCatalog() throws {
         let cluster = self.cluster(partitions: 4)
         var callers: Set<Int> = []
-        cluster.takeCalls { [unowned cluster] call, node in
+        cluster.interceptFunctionCalls { [unowned cluster] call, node in
             callers.insert(node)
-            cluster.put(.answered(call.id, Self.done), to: node)
+            cluster.deliver(.functionReturned(call.id, Self.done), to: node)
         }
         try self.trigger(cluster, [.function("any")])
         cluster.run(for: .seconds(1))
@@ -193,13 +193,13 @@ import Testing
     func missedIsCarried() throws {
         let cluster = self.cluster()
         var isFailing = true
-        cluster.takeCalls { [unowned cluster] call, node in
-            cluster.put(.answered(call.id, isFailing ? .failed("not yet") : Self.done), to: node)
+        cluster.interceptFunctionCalls { [unowned cluster] call, node in
+            cluster.deliver(.functionReturned(call.id, isFailing ? .failed("not yet") : Self.done), to: node)
         }
         func hasMissed() -> Bool {
             cluster.machines.flatMap {
                 $0.process?.loop.node.triggerReports(now: cluster.now) ?? []
-            }.contains { $0.account.hasMissed }
+            }.contains { $0.counters.hasMissed }
         }
         try self.trigger(cluster, [.function("slow"), .batchSize(1)])
         self.put(0..<20, cluster)
@@ -217,12 +217,12 @@ import Testing
         let cluster = self.cluster()
         var calls: [String: Int] = [:]
         var reports: [(id: UInt64, node: Int)] = []
-        cluster.takeCalls { [unowned cluster] call, node in
+        cluster.interceptFunctionCalls { [unowned cluster] call, node in
             calls[call.function, default: 0] += 1
             switch call.function {
             case "silent": reports.append((call.id, node))
-            case "failing": cluster.put(.answered(call.id, .failed("it fails")), to: node)
-            default: cluster.put(.answered(call.id, Self.done), to: node)
+            case "failing": cluster.deliver(.functionReturned(call.id, .failed("it fails")), to: node)
+            default: cluster.deliver(.functionReturned(call.id, Self.done), to: node)
             }
         }
         try self.trigger(
@@ -235,7 +235,7 @@ import Testing
         #expect(cluster.run(within: .seconds(1)) { calls["other"] != nil } != nil)
         // None is lost for that.
         let took = cluster.run(within: .seconds(2)) {
-            for (id, node) in reports { cluster.put(.answered(id, Self.done), to: node) }
+            for (id, node) in reports { cluster.deliver(.functionReturned(id, Self.done), to: node) }
             reports = []
             return calls["silent"] == 270
         }
@@ -246,10 +246,10 @@ import Testing
     func manySilentDestinations() throws {
         let cluster = self.cluster(nodes: 1, partitions: 4)
         var calls: [String: Int] = [:]
-        cluster.takeCalls { [unowned cluster] call, node in
+        cluster.interceptFunctionCalls { [unowned cluster] call, node in
             calls[call.function, default: 0] += 1
             guard call.function != "silent" else { return }
-            cluster.put(.answered(call.id, .failed("it fails")), to: node)
+            cluster.deliver(.functionReturned(call.id, .failed("it fails")), to: node)
         }
         for number in 0..<10 {
             try self.trigger(
@@ -271,11 +271,11 @@ import Testing
     func poison() throws {
         let cluster = self.cluster()
         var taken: [Int?] = []
-        cluster.takeCalls { [unowned cluster] call, node in
+        cluster.interceptFunctionCalls { [unowned cluster] call, node in
             guard case .changes(let changes, _, _) = call.event, changes[0].current?.value != 0
-            else { return cluster.put(.answered(call.id, .failed("poison")), to: node) }
+            else { return cluster.deliver(.functionReturned(call.id, .failed("poison")), to: node) }
             taken += changes.map(\.current?.value)
-            cluster.put(.answered(call.id, Self.done), to: node)
+            cluster.deliver(.functionReturned(call.id, Self.done), to: node)
         }
         try self.trigger(cluster, [.function("careful")])
         self.put(0..<1, cluster)
@@ -287,6 +287,6 @@ import Testing
         let told = cluster.machines.flatMap {
             $0.process?.loop.node.triggerReports(now: cluster.now) ?? []
         }
-        #expect(told.first?.account.abandoned == 1)
+        #expect(told.first?.counters.abandoned == 1)
     }
 }

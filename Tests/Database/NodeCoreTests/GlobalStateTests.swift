@@ -18,8 +18,8 @@ private struct Copies {
             GlobalTableID(region: RegionID(0), table: table.id, createdAt: table.createdAt)
         )
         for region in 1..<regions {
-            global.add(RegionID(UInt8(region)), sponsor: RegionID(0), at: Self.wall)
-            global.mark(RegionID(UInt8(region)), .active)
+            global.add(RegionID(UInt8(region)), backfillSource: RegionID(0), at: Self.wall)
+            global.setStatus(of: RegionID(UInt8(region)), to: .active)
         }
         table.global = global
         self.tables = [TableRecord](repeating: table, count: regions)
@@ -28,7 +28,7 @@ private struct Copies {
     mutating func change(_ region: Int, _ body: (inout TableRecord) -> Void) {
         var next = self.tables[region]
         body(&next)
-        self.tables[region] = next.stamped(
+        self.tables[region] = next.timestamped(
             asChangeOf: self.tables[region],
             by: RegionID(UInt8(region)),
             at: Self.wall
@@ -122,8 +122,8 @@ private struct Copies {
                         let isThere = table.global?[added] != nil
                         table.global?.remove(added)
                         guard !isThere else { return }
-                        let sponsor = RegionID(UInt8(region))
-                        table.global?.add(added, sponsor: sponsor, at: Copies.wall)
+                        let backfillSource = RegionID(UInt8(region))
+                        table.global?.add(added, backfillSource: backfillSource, at: Copies.wall)
                     }
                 case 1:
                     copies.change(region) { table in
@@ -244,15 +244,15 @@ private struct Copies {
 
     @Test("who forgets a region says nothing else of the others") func forgetting() {
         var copies = Copies(regions: 3)
-        copies.change(1) { $0.global?.mark(RegionID(1), .deleting) }
+        copies.change(1) { $0.global?.setStatus(of: RegionID(1), to: .deleting) }
         for _ in 0..<3 { copies.change(2) { $0.settings.tableClass = .standard } }
-        copies.change(2) { $0.global?.forget([RegionID(0)], in: RegionID(2), at: Copies.wall) }
-        let joined = copies.tables[2].global?.joined(RegionID(1))
+        copies.change(2) { $0.global?.removeFormerRegions([RegionID(0)], in: RegionID(2), at: Copies.wall) }
+        let joined = copies.tables[2].global?.joinTimestamp(of: RegionID(1))
         copies.settle()
         for table in copies.tables {
             #expect(table.global?.status(of: RegionID(1)) == .deleting)
             #expect(
-                table.global?[RegionID(0)] == nil && table.global?.joined(RegionID(1)) == joined
+                table.global?[RegionID(0)] == nil && table.global?.joinTimestamp(of: RegionID(1)) == joined
             )
         }
     }
@@ -281,8 +281,8 @@ private struct Copies {
 
     @Test("a region leaves once one that stays knows of it") func leaving() {
         var copies = Copies(regions: 3)
-        copies.change(0) { $0.global?.mark(RegionID(0), .deleting) }
-        copies.change(1) { $0.global?.mark(RegionID(1), .deleting) }
+        copies.change(0) { $0.global?.setStatus(of: RegionID(0), to: .deleting) }
+        copies.change(1) { $0.global?.setStatus(of: RegionID(1), to: .deleting) }
         copies.settle()
         #expect(copies.step(0) == .wait)
         #expect(copies.step(0, informed: [1]) == .wait, "who leaves too may be gone first")
@@ -294,7 +294,7 @@ private struct Copies {
     @Test("a new replica goes when who should fill it is gone") func abandoned() {
         var copies = Copies(regions: 2)
         copies.change(0) { $0.global?.remove(RegionID(1)) }
-        copies.change(0) { $0.global?.add(RegionID(1), sponsor: RegionID(0), at: Copies.wall) }
+        copies.change(0) { $0.global?.add(RegionID(1), backfillSource: RegionID(0), at: Copies.wall) }
         copies.tell(0, 1)
         #expect(copies.step(1) == .wait)
         copies.change(1) { $0.global?.remove(RegionID(0)) }
@@ -304,7 +304,7 @@ private struct Copies {
     @Test("where every region deletes its replica, all go") func allLeave() {
         var copies = Copies(regions: 2)
         for region in 0..<2 {
-            copies.change(region) { $0.global?.mark(RegionID(UInt8(region)), .deleting) }
+            copies.change(region) { $0.global?.setStatus(of: RegionID(UInt8(region)), to: .deleting) }
         }
         copies.settle()
         #expect(copies.step(0) == .wait)
@@ -315,8 +315,8 @@ private struct Copies {
 
     @Test("of two regions that remove each other one stays") func mutualRemoval() throws {
         var copies = Copies(regions: 2)
-        copies.change(0) { $0.global?.mark(RegionID(1), .deleting) }
-        copies.change(1) { $0.global?.mark(RegionID(0), .deleting) }
+        copies.change(0) { $0.global?.setStatus(of: RegionID(1), to: .deleting) }
+        copies.change(1) { $0.global?.setStatus(of: RegionID(0), to: .deleting) }
         copies.settle()
         let steps = [copies.step(0, informed: [1]), copies.step(1, informed: [0])]
         #expect(steps.count { $0 == .wait } == 1)
@@ -336,7 +336,7 @@ private struct Copies {
         var copies = Copies(regions: 3)
         let late = copies.tables[2]
         copies.change(0) { $0.global?.remove(RegionID(1)) }
-        copies.change(0) { $0.global?.add(RegionID(1), sponsor: RegionID(0), at: Copies.wall) }
+        copies.change(0) { $0.global?.add(RegionID(1), backfillSource: RegionID(0), at: Copies.wall) }
         copies.tables[2] = late
         copies.tell(2, 0)
         copies.tell(0, 2)

@@ -47,7 +47,7 @@ import Testing
                 #expect(isMade != nil, "SEED=\(seed), life \(life)")
                 cluster.spread("music", to: 1..<2)
                 for region in 0..<2 {
-                    cluster.ask(.table(.delete("music")), of: region * 3) { outcome in
+                    cluster.send(.table(.delete("music")), of: region * 3) { outcome in
                         #expect(outcome.isSuccess, "SEED=\(seed), life \(life)")
                     }
                 }
@@ -67,17 +67,17 @@ import Testing
                 attribute: Array("e".utf8),
                 isEnabled: true
             )
-            cluster.ask(.table(.option(expiry)), of: 0) { #expect($0.isSuccess) }
+            cluster.send(.table(.option(expiry)), of: 0) { #expect($0.isSuccess) }
             cluster.run(for: .milliseconds(20 + seed * 10))
             var update = UpdateTableRequest(table: "music")
             update.tableClass = .standardInfrequentAccess
-            cluster.ask(.table(.update(update)), of: 3) { #expect($0.isSuccess) }
+            cluster.send(.table(.update(update)), of: 3) { #expect($0.isSuccess) }
             cluster.run(for: .seconds(5))
             for machine in [0, 3] {
-                let table = cluster.ask(.table(.describe("music")), of: machine).table
+                let table = cluster.send(.table(.describe("music")), of: machine).table
                 #expect(table?.tableClass == .standardInfrequentAccess, "SEED=\(seed), \(machine)")
                 let options = TableOptionOperation.describeTimeToLive(table: "music")
-                let found = cluster.ask(.table(.option(options)), of: machine).response
+                let found = cluster.send(.table(.option(options)), of: machine).response
                 let expected = TimeToLive(attribute: Array("e".utf8), status: .enabled)
                 #expect(found == .timeToLive(expected), "SEED=\(seed), \(machine)")
             }
@@ -96,7 +96,7 @@ import Testing
         for machine in 0..<3 { cluster.start(machine) }
         let isAlone = cluster.run(within: .seconds(10)) {
             (0..<3).allSatisfy { machine in
-                let table = cluster.machines[machine].process?.loop.node.sharedTable("music")
+                let table = cluster.machines[machine].process?.loop.node.regionalTableState("music")
                 return table?.regions == [RegionID(0)]
             }
         }
@@ -118,7 +118,7 @@ import Testing
                 cluster.isActive("music", in: 0) && cluster.held(of: "music", at: 0) == 1
             }
             #expect(isThere != nil, "SEED=\(seed)")
-            #expect(cluster.ask(get, of: 0).item?.value == 1, "SEED=\(seed)")
+            #expect(cluster.send(get, of: 0).item?.value == 1, "SEED=\(seed)")
             #expect(cluster.violations == [])
         }
     }
@@ -143,14 +143,14 @@ import Testing
             #expect(isKept != nil, "SEED=\(seed)")
             let found = (0..<40).filter { number in
                 let get = Requests.get("music", Requests.key("item-\(number)"))
-                return cluster.ask(get, of: 3).item?.value == number
+                return cluster.send(get, of: 3).item?.value == number
             }
             #expect(found.count > 5, "SEED=\(seed)")
             #expect(cluster.violations == [])
         }
     }
 
-    @Test("a region that had not heard of its new replica is filled by who is left") func heirs() {
+    @Test("a region that had not heard of its new replica is filled by who is left") func children() {
         for seed in Seeds.first(3) {
             let cluster = Self.cluster(seed, regions: 3)
             cluster.run(for: .seconds(2))
@@ -170,7 +170,7 @@ import Testing
             let isActive = cluster.run(within: .seconds(20)) { cluster.isActive("music", in: 2) }
             #expect(isActive != nil, "SEED=\(seed)")
             let get = Requests.get("music", Requests.key("a"))
-            #expect(cluster.ask(get, of: 6).item?.value == 1, "SEED=\(seed)")
+            #expect(cluster.send(get, of: 6).item?.value == 1, "SEED=\(seed)")
             #expect(cluster.violations == [])
         }
     }
@@ -194,13 +194,13 @@ import Testing
                     && cluster.held(of: "music", at: 0) == 1
             }
             #expect(isBack != nil, "SEED=\(seed)")
-            #expect(cluster.ask(get, of: 0).item?.value == 1, "SEED=\(seed)")
+            #expect(cluster.send(get, of: 0).item?.value == 1, "SEED=\(seed)")
             #expect(cluster.violations == [])
         }
     }
 
     @Test("a replica is added though the new region has just lost the leader of its catalog")
-    func inquiry() throws {
+    func query() throws {
         for seed in Seeds.first(5) {
             let cluster = Cluster.withTable("music", Self.plan(seed))
             cluster.run(for: .seconds(1))
@@ -210,7 +210,7 @@ import Testing
                 } == true
             }
             cluster.crash(try #require(leader))
-            let outcome = cluster.ask(Requests.addReplica("music", 1), of: 0)
+            let outcome = cluster.send(Requests.addReplica("music", 1), of: 0)
             #expect(outcome.isSuccess, "SEED=\(seed)")
             #expect(cluster.violations == [])
         }
@@ -232,7 +232,7 @@ import Testing
             }
             #expect(isGone != nil, "SEED=\(seed)")
             for machine in [0, 3] {
-                let read = cluster.ask(Requests.get("music", Requests.key("a")), of: machine)
+                let read = cluster.send(Requests.get("music", Requests.key("a")), of: machine)
                 #expect(read.item?.value == 1, "SEED=\(seed): \(read)")
             }
             #expect(cluster.violations == [])
@@ -261,7 +261,7 @@ import Testing
                     && cluster.isActive("music", in: 0)
             }
             #expect(isAlone != nil, "SEED=\(seed)")
-            let read = cluster.ask(Requests.get("music", Requests.key("a")), of: 0)
+            let read = cluster.send(Requests.get("music", Requests.key("a")), of: 0)
             #expect(read.item?.value == 1, "SEED=\(seed): \(read)")
             #expect(cluster.violations == [])
         }
@@ -296,15 +296,15 @@ import Testing
             #expect(left != nil, "SEED=\(seed)")
             cluster.insist(Requests.delete("music", Requests.key("a")), of: 0)
             // A day and more later nothing is left of it.
-            _ = cluster.begin(.sleep(.seconds(100_000)))
+            _ = cluster.inject(.sleep(.seconds(100_000)))
             cluster.run(for: .seconds(1))
             cluster.spread("music", to: 1..<2)
             // As if the stream had been that slow.
             let (event, machine) = try #require(late)
-            cluster.put(event, to: machine)
+            cluster.deliver(event, to: machine)
             cluster.run(for: .seconds(1))
             for machine in [0, 3] {
-                let read = cluster.ask(Requests.get("music", Requests.key("a")), of: machine)
+                let read = cluster.send(Requests.get("music", Requests.key("a")), of: machine)
                 #expect(read.isSuccess && read.item == nil, "SEED=\(seed), \(machine): \(read)")
             }
             #expect(cluster.violations == [])
@@ -324,17 +324,17 @@ import Testing
             let catalog = try #require(cluster.catalogLeader(knownTo: leader))
             let asked = try #require((3..<6).first { $0 != leader && $0 != catalog })
             // The leader gets the batch when it has told that all it had is passed on.
-            cluster.delay(asked, leader, .milliseconds(300))
+            cluster.setLatency(from: asked, to: leader, .milliseconds(300))
             let batch = Requests.write("music", [.put(Requests.item("a", value: 1))])
             var outcome: Outcome?
-            cluster.ask(batch, of: asked) { outcome = $0 }
+            cluster.send(batch, of: asked) { outcome = $0 }
             cluster.run(for: .milliseconds(1))
-            cluster.ask(.table(.delete("music")), of: catalog) { #expect($0.isSuccess) }
+            cluster.send(.table(.delete("music")), of: catalog) { #expect($0.isSuccess) }
             let left = cluster.run(within: .seconds(20)) {
                 Self.isGone("music", from: 1, cluster) && outcome != nil
             }
             #expect(left != nil, "SEED=\(seed)")
-            let read = cluster.ask(Requests.get("music", Requests.key("a")), of: 0)
+            let read = cluster.send(Requests.get("music", Requests.key("a")), of: 0)
             let isKept = read.item?.value == 1
             #expect(outcome?.isSuccess == false || isKept, "SEED=\(seed): \(read)")
             #expect(cluster.violations == [])
@@ -350,12 +350,12 @@ import Testing
             cluster.insist(Requests.put("music", Requests.item("a", value: 1)), of: 0)
             cluster.insist(Requests.addReplica("music", 1), of: 0)
             let took = cluster.run(within: .seconds(20)) {
-                let replicas = cluster.ask(.table(.describe("music")), of: 1).table?.replicas
+                let replicas = cluster.send(.table(.describe("music")), of: 1).table?.replicas
                 return replicas?.last?.status == .active
             }
             #expect(took != nil, "SEED=\(seed)")
             for machine in 3..<6 {
-                let read = cluster.ask(Requests.get("music", Requests.key("a")), of: machine)
+                let read = cluster.send(Requests.get("music", Requests.key("a")), of: machine)
                 #expect(read.item?.value == 1, "SEED=\(seed): \(read)")
             }
             #expect(cluster.violations == [])

@@ -13,10 +13,10 @@ import Testing
     @Test("a hello is the same in every format") func hello() {
         let formats = Formats(oldest: 10, written: 11, newest: 0x0102)
         let hello = FrameFormat.hello(from: NodeID(3), clusterKey: 0xC1, formats: formats)
-        let answer: [UInt8] = [10, 0, 11, 0, 2, 1]
-        #expect(hello == Array("ATL2".utf8) + [0xC1, 0, 0, 0, 0, 0, 0, 0, 3, 0] + answer)
-        #expect(FrameFormat.formats(inAnswer: answer) == formats)
-        #expect(FrameFormat.formats(inAnswer: Array(answer.dropLast())) == nil)
+        let response: [UInt8] = [10, 0, 11, 0, 2, 1]
+        #expect(hello == Array("ATL2".utf8) + [0xC1, 0, 0, 0, 0, 0, 0, 0, 3, 0] + response)
+        #expect(FrameFormat.formats(inResponse: response) == formats)
+        #expect(FrameFormat.formats(inResponse: Array(response.dropLast())) == nil)
     }
 
     @Test func messages() throws {
@@ -45,9 +45,9 @@ import Testing
         throws
     {
         let earlier = try GoldenBytes("messages").lines(of: Formats.backups - 1)
-        let samples = MessageSamples.all.filter { $0.undated != nil }
+        let samples = MessageSamples.all.filter { $0.withoutCommitTimes != nil }
         #expect(samples.count { !earlier.contains(CodecTests.encoded($0)) } >= 4)
-        for sample in samples.compactMap(\.undated) {
+        for sample in samples.compactMap(\.withoutCommitTimes) {
             #expect(try CodecTests.message(CodecTests.encoded(sample)).tellsNoDecisionTime)
         }
     }
@@ -55,7 +55,7 @@ import Testing
     @Test func tablesThatAreArchivedOrLoaded() throws {
         var (archived, loaded) = (CatalogSamples.provisioned, CatalogSamples.provisioned)
         archived.options.archive = TableArchive(id: 1 << 50, isContinuous: true)
-        let summary = RestoreSummary(backup: "b", table: nil, moment: WallTime(seconds: 9))
+        let summary = RestoreSummary(backup: "b", table: nil, restoreTime: WallTime(seconds: 9))
         loaded.options.load = TableLoad(job: "j", restore: summary)
         let commands = [CatalogCommand.changeTable(archived), .createTable(loaded)]
         let samples = commands.map(\.encoded)
@@ -95,7 +95,7 @@ import Testing
             samples.append(command.encoded)
         }
         let golden = GoldenBytes("denial-commands")
-        #expect(try golden.differences(samples, from: Formats.longRules) == [])
+        #expect(try golden.differences(samples, from: Formats.longTimeouts) == [])
     }
 
     @Test("every region reads the same requests out of a shared log") func sharedWrites() throws {
@@ -107,13 +107,13 @@ import Testing
             .init(attribute: [1], action: .put, value: .bool(true)),
             .init(attribute: [2], action: .delete, value: nil),
         ]
-        legacy.terms.expected = LegacyConditions(
+        legacy.options.expected = LegacyConditions(
             [.init(attribute: [3], comparison: .less, values: [.string([98])])],
             isDisjunction: true
         )
         let put = ItemWrite(table: "music", action: .put(item), condition: Array("a = b".utf8))
-        let body = EntryBody(writes: [put, legacy], indexes: [CatalogSamples.index(1).definition])
-        #expect(try EntryBody(decoding: body.encoded) == body)
+        let body = SharedEntryBody(writes: [put, legacy], indexes: [CatalogSamples.index(1).definition])
+        #expect(try SharedEntryBody(decoding: body.encoded) == body)
         let golden = GoldenBytes("shared-writes")
         #expect(try golden.differences([body.encoded], from: Formats.strongTables) == [])
     }
@@ -141,8 +141,8 @@ extension Message {
         case .work(_, _, .transaction(.commit(_, _, _, let time))),
             .workDone(_, .transaction(.committed(_, let time))):
             time == nil
-        case .work(_, _, .transaction(.carryOut(let decided))),
-            .workDone(_, .transaction(.settled(let decided))):
+        case .work(_, _, .transaction(.applyDecisions(let decided))),
+            .workDone(_, .transaction(.resolved(let decided))):
             decided.allSatisfy { $0.at == nil }
         default: false
         }

@@ -56,25 +56,25 @@ private func key(_ name: String, _ sort: Int = 0) throws -> ItemKey {
 
     @Test("rates are those of the last period, and idle replicas have no meter") func periods() {
         let (one, other) = (PartitionID(7), PartitionID(8))
-        var meters = HeatMeters(now: .zero)
+        var meters = LoadMeters(now: .zero)
         for _ in 0..<30 { meters.count(.read, halfUnits: 1, at: nil, of: one, slot: 900) }
         meters.count(.write, halfUnits: 8, at: nil, of: one, slot: 900)
         let isEarly = !meters.endPeriod(after: .seconds(1), now: .zero + .milliseconds(999))
         #expect(isEarly && meters.last == nil)
         _ = meters.endPeriod(after: .seconds(1), now: .zero + .seconds(2))
-        #expect(meters.last?.heat(of: one) == Heat(reads: 7_500, writes: 2_000))
+        #expect(meters.last?.load(of: one) == LoadRate(reads: 7_500, writes: 2_000))
         #expect(meters.last?.meters.count == 1)
         // The slot goes to another replica.
         meters.count(.read, halfUnits: 2, at: nil, of: one, slot: 900)
         meters.count(.write, halfUnits: 2, at: nil, of: other, slot: 900)
         _ = meters.endPeriod(after: .seconds(1), now: .zero + .seconds(3))
-        #expect(meters.last?.heat(of: other) == Heat(writes: 1_000))
+        #expect(meters.last?.load(of: other) == LoadRate(writes: 1_000))
     }
 }
 
 @Suite("Where a partition is cut") struct SplitPointTests {
     private func point(_ keys: [ItemKey], local: Bool = false, inTime: Bool = true) -> SplitPoint {
-        SplitPoint([.init(keys, weight: 1_000)], keepsCollections: local, isInTime: inTime)
+        SplitPoint([.init(keys, weight: 1_000)], keepsCollections: local, isChronological: inTime)
     }
 
     /// How many of the keys lie below the cut, and whether it is inside a collection.
@@ -100,21 +100,21 @@ private func key(_ name: String, _ sort: Int = 0) throws -> ItemKey {
     func inside() throws {
         let keys = self.shuffled(try (0..<100).map { try key($0 < 4 ? "k\($0)" : "big", $0) })
         #expect(self.below(self.point(keys), keys) == (50, true))
-        #expect(self.point(keys, local: true) == .nowhere(.localIndex))
+        #expect(self.point(keys, local: true) == .blocked(.localIndex))
     }
 
     @Test("nowhere for one hot item, or none") func oneItem() throws {
         let keys = try (0..<100).map { try key($0 < 8 ? "k\($0)" : "hot") }
-        #expect(self.point(keys) == .nowhere(.oneItem))
-        #expect(self.point([]) == .nowhere(.noKeys))
+        #expect(self.point(keys) == .blocked(.oneItem))
+        #expect(self.point([]) == .blocked(.noKeys))
     }
 
     @Test("nowhere for the heat of a sort key that only grows; for its size all the same")
     func growing() throws {
         // Neighbours overtake each other.
         let keys = try (0..<100).map { try key("log", $0 ^ 1) }
-        #expect(self.point(keys) == .nowhere(.sequential))
-        #expect(self.point(keys.reversed()) == .nowhere(.sequential))
+        #expect(self.point(keys) == .blocked(.sequential))
+        #expect(self.point(keys.reversed()) == .blocked(.sequential))
         #expect(self.below(self.point(keys, inTime: false), keys) == (50, true))
     }
 
@@ -123,7 +123,7 @@ private func key(_ name: String, _ sort: Int = 0) throws -> ItemKey {
         let samples: [SplitPoint.Sample] = [
             .init(Array(keys[..<50]), weight: 50_000), .init(Array(keys[50...]), weight: 0),
         ]
-        let point = SplitPoint(samples, keepsCollections: false, isInTime: true)
+        let point = SplitPoint(samples, keepsCollections: false, isChronological: true)
         #expect(self.below(point, keys) == (25, false))
     }
 }

@@ -27,7 +27,7 @@ import Testing
     @Test("an idle node takes 6 ticks a second, and one with pending work takes 50") func rates() {
         let cluster = self.idleCluster(1, regions: 2)
         for _ in 0..<3 { #expect(self.ticks(cluster) == 6) }
-        cluster.put(.relieve(NodeID(0), until: cluster.now + .seconds(2)), to: 0)
+        cluster.deliver(.drain(NodeID(0), until: cluster.now + .seconds(2)), to: 0)
         #expect((49...51).contains(self.ticks(cluster)))
         #expect(cluster.violations == [])
     }
@@ -40,14 +40,14 @@ import Testing
         let cluster = self.idleCluster(2)
         let leader = try #require(cluster.leader(of: "music", partition: 0))
         for other in 0..<3 where other != leader {
-            cluster.delay(leader, other, .milliseconds(milliseconds))
-            cluster.delay(other, leader, .milliseconds(milliseconds))
+            cluster.setLatency(from: leader, to: other, .milliseconds(milliseconds))
+            cluster.setLatency(from: other, to: leader, .milliseconds(milliseconds))
         }
         let get = Requests.get("music", Requests.key("a"))
         // The reads are far enough apart for the leader to become idle before each.
         for _ in 0..<4 {
             cluster.run(for: .milliseconds(2_540))
-            #expect(cluster.ask(get, of: leader, patience: .milliseconds(1)).item?.value == 1)
+            #expect(cluster.send(get, of: leader, timeout: .milliseconds(1)).item?.value == 1)
         }
     }
 
@@ -58,7 +58,7 @@ import Testing
             var sentAt = cluster.now
             let leader = try #require(cluster.leader(of: "music", partition: 0))
             cluster.filter = { [unowned cluster] message, from, _ in
-                if case .greeting = message, from == leader { sentAt = cluster.now }
+                if case .heartbeat = message, from == leader { sentAt = cluster.now }
                 return true
             }
             // The worst case: the leader fails just after a heartbeat has renewed its lease.
@@ -71,7 +71,7 @@ import Testing
             let took = cluster.run(within: .seconds(2)) {
                 others.reduce(0) { $0 + ($1.process?.loop.node.transferableCount ?? 0) } == 2
             }
-            let timeout = crashes ? NodeTiming.lease : NodeTiming.silence
+            let timeout = crashes ? NodeTiming.lease : NodeTiming.failureTimeout
             #expect(took ?? .max < timeout + .milliseconds(50), "SEED=\(seed)")
         }
     }

@@ -37,14 +37,14 @@ import Testing
         _ cluster: Cluster,
         like sample: ReplicationBatch
     ) throws -> [UInt64] {
-        let stamp = Stamp(time: 1 << 62, region: RegionID(0))
+        let timestamp = HybridTimestamp(time: 1 << 62, region: RegionID(0))
         var reader = ByteReader(sample.batch)
         var batch = try ChangeBatch(from: &reader)
         batch.changes = keys.map {
             RemoteChange(
                 ordinal: 0,
                 key: $0,
-                version: VersionVector(stamp),
+                version: VersionVector(timestamp),
                 image: nil,
                 committedAt: .zero
             )
@@ -56,12 +56,12 @@ import Testing
         message.chunk = Self.chunk
         var held: [UInt64] = []
         cluster.filter = { [unowned cluster] message, _, _ in
-            if case .replicated(let answer) = message, answer.outcome == .appliedChunk(Self.chunk) {
+            if case .replicated(let response) = message, response.outcome == .appliedChunk(Self.chunk) {
                 cluster.after(.zero) { held.append(cluster.held(of: "music", at: 1)) }
             }
             return true
         }
-        cluster.put(.message(.replicate(message), from: NodeID(0)), to: 1)
+        cluster.deliver(.message(.replicate(message), from: NodeID(0)), to: 1)
         cluster.run(for: .milliseconds(200))
         return held
     }
@@ -69,7 +69,7 @@ import Testing
     @Test("a small part that replaces more than a log entry holds is taken in piece by piece")
     func large() throws {
         let (cluster, sample) = try Self.cluster()
-        cluster.put(.pauseReplication(to: [RegionID(0)]), to: 1)
+        cluster.deliver(.pauseReplication(to: [RegionID(0)]), to: 1)
         // The stream tells what each item was.
         let items = (0..<22).map { Requests.item("k\($0)", value: 1, padding: 400_000) }
         for item in items { cluster.insist(Requests.put("music", item), of: 1) }

@@ -47,8 +47,8 @@ import Testing
                     sums[digest.index] = digest
                     continue
                 }
-                sum.wantedCount += digest.wantedCount
-                sum.wantedSum &+= digest.wantedSum
+                sum.expectedCount += digest.expectedCount
+                sum.expectedSum &+= digest.expectedSum
                 sum.foundCount += digest.foundCount
                 sum.foundSum &+= digest.foundSum
                 sum.led += digest.led
@@ -65,7 +65,7 @@ import Testing
         return !sums.isEmpty
             && sums.values.allSatisfy { sum in
                 sum.isDrained && sum.led == cluster.plan.partitionsPerTable
-                    && sum.wantedCount == sum.foundCount && sum.wantedSum == sum.foundSum
+                    && sum.expectedCount == sum.foundCount && sum.expectedSum == sum.foundSum
             }
     }
 
@@ -85,7 +85,7 @@ import Testing
         let item = Requests.item("large", value: 1, padding: 390_000)
             .setting(Self.group.name, .string([0x67]))
         let leader = cluster.leader(of: "music", partition: 0) ?? 0
-        cluster.ask(Requests.put("music", item), of: leader) { _ in }
+        cluster.send(Requests.put("music", item), of: leader) { _ in }
         func reached() -> Int {
             let now = cluster.now
             let lags = cluster.machines[leader].process?.loop.node.indexLag(
@@ -117,13 +117,13 @@ import Testing
             nemesis.start()
             var random = SplitMix64(seed: seed)
             for round in 0..<300 {
-                cluster.ask(self.put(&random), of: Int(random.below(3))) { _ in }
+                cluster.send(self.put(&random), of: Int(random.below(3))) { _ in }
                 cluster.run(for: .milliseconds(40))
                 guard round == 100 || round == 200 else { continue }
                 var update = UpdateTableRequest(table: "music")
                 update.indexUpdates =
                     round == 100 ? [.create(Self.index("second"))] : [.delete("second")]
-                cluster.ask(.table(.update(update)), of: Int(random.below(3))) { _ in }
+                cluster.send(.table(.update(update)), of: Int(random.below(3))) { _ in }
             }
             nemesis.stop()
             let took = cluster.run(within: .seconds(20)) { self.isInStep(cluster, 0) }
@@ -142,7 +142,7 @@ import Testing
         for number in 0..<items {
             let item = Requests.item("item-\(number)", value: number)
                 .setting(Self.group.name, .string(Array("g".utf8)))
-            cluster.ask(Requests.put("music", item), of: 0) { if $0.isSuccess { done += 1 } }
+            cluster.send(Requests.put("music", item), of: 0) { if $0.isSuccess { done += 1 } }
         }
         #expect(cluster.run(within: .seconds(5)) { done == items } != nil)
         return cluster
@@ -176,7 +176,7 @@ import Testing
             ]
         )
         let start = cluster.now
-        let outcome = cluster.ask(.query(query), of: 1)
+        let outcome = cluster.send(.query(query), of: 1)
         #expect(outcome.page != nil && cluster.now.since(start) < .milliseconds(500), "\(outcome)")
         #expect(cluster.violations == [])
     }
@@ -213,11 +213,11 @@ import Testing
         let cluster = self.table(plan, items: 5)
         cluster.insist(Requests.addReplica("music", 1), of: 0)
         let took = cluster.run(within: .seconds(20)) {
-            let replicas = cluster.ask(.table(.describe("music")), of: 0).table?.replicas ?? []
+            let replicas = cluster.send(.table(.describe("music")), of: 0).table?.replicas ?? []
             return replicas.count == 2 && replicas.allSatisfy { $0.status == .active }
         }
         #expect(took != nil)
-        let found = cluster.ask(Requests.get("music", Requests.key("item-1")), of: 4)
+        let found = cluster.send(Requests.get("music", Requests.key("item-1")), of: 4)
         #expect(found.item?.value == 1, "\(found)")
         self.change(.delete("first"), cluster)
         cluster.run(for: .seconds(15))
@@ -315,13 +315,13 @@ import Testing
         cluster.insist(self.create("music"), of: 0)
         cluster.run(for: .seconds(1))
         var random = SplitMix64(seed: 3)
-        for _ in 0..<30 { _ = cluster.ask(self.put(&random), of: 0) }
+        for _ in 0..<30 { _ = cluster.send(self.put(&random), of: 0) }
         cluster.spread("music", to: 1..<2)
         for round in 0..<60 {
-            _ = cluster.ask(self.put(&random), of: round % 2 == 0 ? 0 : plan.nodesPerRegion)
+            _ = cluster.send(self.put(&random), of: round % 2 == 0 ? 0 : plan.nodesPerRegion)
         }
         let took = cluster.run(within: .seconds(10)) {
-            cluster.agrees(on: "music", in: 0..<2) && self.isInStep(cluster, 0)
+            cluster.hasConverged(on: "music", in: 0..<2) && self.isInStep(cluster, 0)
                 && self.isInStep(cluster, 1)
         }
         #expect(took != nil)

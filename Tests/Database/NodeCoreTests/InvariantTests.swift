@@ -23,7 +23,7 @@ struct InvariantTests {
             layout: ClusterLayout(regions: ["here"], members: [member]),
             replicationFactor: 1,
             partitionsPerTable: 2,
-            stampsAreHybrid: true,
+            usesHybridClock: true,
             seed: 1
         )
         var node = try Node(settings: settings, storage: storage, now: .zero)
@@ -51,12 +51,12 @@ struct InvariantTests {
         for losesVote in [true, false] {
             let storage = try NodeStorage.inMemory()
             let node = try Self.settled(storage)
-            let facts = try #require(storage.journal.facts(of: .catalog))
+            let facts = try #require(storage.journal.metadata(of: .catalog))
             #expect(facts.term > .zero && facts.last.index > .zero)
             if losesVote {
                 storage.journal.setVote(.zero, nil, of: .catalog)
             } else {
-                storage.journal.restart(.catalog)
+                storage.journal.resetLog(.catalog)
             }
             try storage.commit(sync: false)
             let inMemory = node.checkInvariants()

@@ -21,8 +21,8 @@ import Testing
     private static let text = AttributeValue.string(Array("x".utf8))
     private static let number = AttributeValue.number(DecimalNumber(1))
 
-    private func refusal(_ operation: Operation) -> String? {
-        let outcome = Self.cluster().ask(operation, of: 0)
+    private func rejection(_ operation: Operation) -> String? {
+        let outcome = Self.cluster().send(operation, of: 0)
         guard let error = outcome.error, error.kind == .validation else { return nil }
         return error.message
     }
@@ -52,7 +52,7 @@ import Testing
         ]
     )
     func puts(_ entries: [(String, AttributeValue)], _ message: String) {
-        #expect(self.refusal(Requests.put("films", Self.item(entries))) == message)
+        #expect(self.rejection(Requests.put("films", Self.item(entries))) == message)
     }
 
     @Test(
@@ -66,13 +66,13 @@ import Testing
     func keys(_ entries: [(String, AttributeValue)]) {
         let message = "The provided key element does not match the schema"
         let key = Self.item(entries)
-        #expect(self.refusal(Requests.get("films", key)) == message)
-        #expect(self.refusal(Requests.delete("films", key)) == message)
-        #expect(self.refusal(Requests.add("films", key)) == message)
+        #expect(self.rejection(Requests.get("films", key)) == message)
+        #expect(self.rejection(Requests.delete("films", key)) == message)
+        #expect(self.rejection(Requests.add("films", key)) == message)
         var scan = ScanRequest(table: "films")
         scan.exclusiveStartKey = key
         #expect(
-            self.refusal(.scan(scan)) == "The provided starting key is invalid"
+            self.rejection(.scan(scan)) == "The provided starting key is invalid"
                 + (entries.count == 2 ? ": " + message : "")
         )
     }
@@ -81,11 +81,11 @@ import Testing
         let key = Requests.key("a", 1)
         let message = "Provided list of item keys contains duplicates"
         let read = BatchGetItemRequest(tables: [BatchGetTable(table: "films", keys: [key, key])])
-        #expect(self.refusal(.batchGetItem(read)) == message)
+        #expect(self.rejection(.batchGetItem(read)) == message)
         let put = BatchWrite.put(Requests.item("a", 1, value: 1))
         let write = BatchWriteItemRequest(
             tables: [BatchWriteTable(table: "films", writes: [put, .delete(key: key)])]
         )
-        #expect(self.refusal(.batchWriteItem(write)) == message)
+        #expect(self.rejection(.batchWriteItem(write)) == message)
     }
 }

@@ -66,15 +66,15 @@ import Testing
     @Test("an expiry that would lose to its item is no conflict")
     func expiryByRawClocks() {
         var plan = Cluster.Plan(seed: 1)
-        plan.tune = { $0.stampsAreHybrid = false }
+        plan.tune = { $0.usesHybridClock = false }
         let cluster = Cluster.withTable("music", plan)
-        let ahead = cluster.begin(.regionClock(region: 0, by: 300_000_000_000))
+        let ahead = cluster.inject(.regionClock(region: 0, by: 300_000_000_000))
         self.putExpired(3, cluster, at: 0)
         cluster.heal(ahead)
         self.expire(true, cluster, at: 0)
         cluster.run(for: .seconds(130))
         #expect(cluster.held(of: "music", at: 0) == 3)
-        #expect(cluster.machines.allSatisfy { $0.process?.loop.node.conflictsLed == 0 })
+        #expect(cluster.machines.allSatisfy { $0.process?.loop.node.conflictCount == 0 })
     }
 
     @Test("who is cut off from its region speaks for no backlog to others")
@@ -85,8 +85,8 @@ import Testing
         cluster.spread("music", to: 1..<2)
         let former = try #require(cluster.leader(of: "music", partition: 0))
         func leads() -> Bool? {
-            let report = cluster.machines[former].process?.loop.node.changeReport(now: cluster.now)
-            return report?.replicas.contains { $0.lead != nil }
+            let report = cluster.machines[former].process?.loop.node.replicationProgress(now: cluster.now)
+            return report?.replicas.contains { $0.leaderState != nil }
         }
         #expect(leads() == true)
         cluster.isolate(former)
@@ -117,7 +117,7 @@ import Testing
         let parts = cluster.machines.flatMap {
             $0.process?.loop.node.streamReports(now: cluster.now) ?? []
         }
-        .filter { !$0.isOn }.flatMap(\.parts)
-        #expect(parts.map(\.bytes) == [0] && parts.map(\.isShortened) == [true], "\(parts)")
+        .filter { !$0.isEnabled }.flatMap(\.parts)
+        #expect(parts.map(\.bytes) == [0] && parts.map(\.wasTrimmedEarly) == [true], "\(parts)")
     }
 }

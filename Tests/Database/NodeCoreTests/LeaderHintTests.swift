@@ -10,11 +10,11 @@ import Testing
         "reads find who leads while the partition's first replica is only back",
         arguments: [false, true]
     )
-    func returned(leadersAnswerReads: Bool) throws {
+    func returned(leadersResponseReads: Bool) throws {
         var plan = Cluster.Plan(seed: 3)
         plan.nodesPerRegion = 6
         plan.partitionsPerTable = 1
-        plan.tune = { $0.leadersAnswerReads = leadersAnswerReads }
+        plan.tune = { $0.readsFromLeader = leadersResponseReads }
         let cluster = Cluster.withTable("music", plan)
         let item = Requests.item("song", value: 1)
         cluster.insist(Requests.put("music", item), of: 0)
@@ -27,16 +27,16 @@ import Testing
         #expect(next() != first, "it does not lead again yet")
 
         var scan = ScanRequest(table: "music")
-        scan.consistentRead = !leadersAnswerReads
+        scan.consistentRead = !leadersResponseReads
         var batch = BatchGetTable(table: "music", keys: [Requests.key("song")])
-        batch.consistentRead = !leadersAnswerReads
+        batch.consistentRead = !leadersResponseReads
         let reads: [DynamoAPI.Operation] = [
             .scan(scan), .batchGetItem(BatchGetItemRequest(tables: [batch])),
         ]
         for read in reads {
             for machine in cluster.machines.indices {
                 var outcome: Outcome?
-                cluster.ask(read, of: machine) { outcome = $0 }
+                cluster.send(read, of: machine) { outcome = $0 }
                 let took = cluster.run(within: .milliseconds(200)) { outcome != nil }
                 #expect(took != nil && outcome?.isSuccess == true, "node \(machine)")
             }

@@ -28,7 +28,7 @@ private struct LoneNode: ~Copyable {
             layout: ClusterLayout(regions: ["region"], members: members),
             replicationFactor: 3,
             partitionsPerTable: 1,
-            stampsAreHybrid: true,
+            usesHybridClock: true,
             seed: 1
         )
         self.node = try Node(settings: settings, storage: .inMemory(), now: self.now)
@@ -50,7 +50,7 @@ private struct LoneNode: ~Copyable {
         let leader = ReplicaID(node: NodeID(0), incarnation: 1)
         let own = ReplicaID(node: NodeID(2), incarnation: 1)
         _ = lone.step(.connected(NodeID(0)))
-        _ = lone.step(.heard(NodeID(0)))
+        _ = lone.step(.inboundConnected(NodeID(0)))
         let append = RaftMessage.append(
             .init(
                 term: Term(1),
@@ -71,7 +71,7 @@ private struct LoneNode: ~Copyable {
             _ = lone.step(.message(.catalogFenced(call: asked, index: 1_000), from: NodeID(0)))
         }
         let effects = lone.step(.operation(get, .client(RequestID(.max))))
-        guard case .answer(_, .failure(let error))? = effects.first else {
+        guard case .respond(_, .failure(let error))? = effects.first else {
             Issue.record("one more is taken: \(effects)")
             return
         }

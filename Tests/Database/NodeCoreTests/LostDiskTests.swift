@@ -30,18 +30,18 @@ import Testing
             let lost = 3 + Int(seed % 2)
             var welcomes = 0
             cluster.filter = { message, from, to in
-                guard case .welcome = message else { return true }
+                guard case .joinResponse = message else { return true }
                 welcomes += 1
                 // The first leader falls silent with its word on the way; the word of the next one
                 // is later still.
                 if welcomes == 1 { cluster.after(.zero) { cluster.pause(from) } }
-                cluster.delay(from, to, .seconds(welcomes == 1 ? 3 : 6))
+                cluster.setLatency(from: from, to: to, .seconds(welcomes == 1 ? 3 : 6))
                 return true
             }
             self.wipe(cluster, lost)
             cluster.run(for: .seconds(4))
             for machine in 0..<5 { cluster.resume(machine) }
-            let whole = cluster.run(within: .seconds(30)) { cluster.isWhole(0) }
+            let whole = cluster.run(within: .seconds(30)) { cluster.isFullyReplicated(0) }
             #expect(whole != nil && welcomes > 1, "SEED=\(seed), \(welcomes) welcomes")
             #expect(cluster.violations == [])
         }
@@ -58,7 +58,7 @@ import Testing
             cluster.run(for: .seconds(1))
             // The follower is told who leads before that one greets.
             cluster.filter = { message, from, to in
-                guard case .greeting = message else { return true }
+                guard case .heartbeat = message else { return true }
                 return from != leader || to != follower
             }
             cluster.start(follower)
@@ -67,7 +67,7 @@ import Testing
             cluster.run(for: .milliseconds(200))
             cluster.filter = nil
             cluster.start(leader)
-            let whole = cluster.run(within: .seconds(30)) { cluster.isWhole(0) }
+            let whole = cluster.run(within: .seconds(30)) { cluster.isFullyReplicated(0) }
             #expect(whole != nil, "SEED=\(seed)")
             #expect(cluster.violations == [])
         }
@@ -88,10 +88,10 @@ import Testing
             cluster.run(for: .seconds(3))
             cluster.loseDisk(1)
             cluster.run(for: .seconds(2))
-            #expect(cluster.ask(Requests.create("films"), of: 3).isSuccess, "SEED=\(seed)")
+            #expect(cluster.send(Requests.create("films"), of: 3).isSuccess, "SEED=\(seed)")
             cluster.filter = nil
             cluster.start(1)
-            let whole = cluster.run(within: .seconds(30)) { cluster.isWhole(0) }
+            let whole = cluster.run(within: .seconds(30)) { cluster.isFullyReplicated(0) }
             #expect(whole != nil, "SEED=\(seed)")
             #expect(cluster.violations == [])
         }
@@ -124,7 +124,7 @@ import Testing
             cluster.start(1)
             cluster.start(3)
             cluster.run(for: .seconds(3))
-            #expect(cluster.ask(Requests.create("films"), of: 0).isSuccess, "SEED=\(seed)")
+            #expect(cluster.send(Requests.create("films"), of: 0).isSuccess, "SEED=\(seed)")
             #expect(cluster.violations == [])
         }
     }
@@ -141,12 +141,12 @@ import Testing
         let now = cluster.now
         let process = try #require(cluster.machines[2].process)
         let groups = process.loop.node.groupIDs
-        #expect(process.loop.node.groupCopies(now: now).isEmpty && groups.count == 3)
+        #expect(process.loop.node.groupRedundancy(now: now).isEmpty && groups.count == 3)
         for id in groups {
-            let found = process.loop.node.account(of: id, now: now)
+            let found = process.loop.node.leadershipStatus(of: id, now: now)
             let account = try #require(found)
-            #expect(account.isHeld && account.leader == nil && account.voters.count == 3)
-            let silence = account.silence ?? .zero
+            #expect(account.isHosted && account.leader == nil && account.voters.count == 3)
+            let silence = account.leaderlessFor ?? .zero
             #expect(silence > .seconds(5) && silence <= .seconds(7), "\(id): \(silence)")
         }
     }
@@ -166,7 +166,7 @@ import Testing
                 let process = try #require(cluster.machines[2].process)
                 for id in process.loop.node.groupIDs {
                     let silence =
-                        process.loop.node.account(of: id, now: cluster.now)?.silence ?? .zero
+                        process.loop.node.leadershipStatus(of: id, now: cluster.now)?.leaderlessFor ?? .zero
                     #expect(silence <= cluster.now.since(began), "SEED=\(seed), \(id)")
                 }
                 hasLed = hasLed || !process.loop.node.groupsLed.isEmpty
@@ -188,7 +188,7 @@ import Testing
         let leader = try #require(cluster.catalogLeader(knownTo: 0))
         var isRunning = true
         func tag(_ table: String, _ value: Int) {
-            let resource = ResourceName(
+            let resource = DynamoResourceARN(
                 arn: table,
                 partition: "aws",
                 region: "region-0",
@@ -196,7 +196,7 @@ import Testing
                 table: table
             )
             let tags = [Tag(key: "round", value: "\(value)")]
-            cluster.ask(.table(.option(.tag(resource, tags))), of: leader) { outcome in
+            cluster.send(.table(.option(.tag(resource, tags))), of: leader) { outcome in
                 #expect(outcome.isSuccess, "\(outcome)")
                 if isRunning { tag(table, value + 1) }
             }
@@ -208,7 +208,7 @@ import Testing
         }
         let lost = (leader + 1) % 3
         self.wipe(cluster, lost)
-        let whole = cluster.run(within: .seconds(10)) { cluster.isWhole(0) }
+        let whole = cluster.run(within: .seconds(10)) { cluster.isFullyReplicated(0) }
         #expect(whole != nil)
         isRunning = false
         cluster.run(for: .seconds(1))
@@ -225,7 +225,7 @@ import Testing
             let clients = CounterClients(cluster, "music", "counter", targets: machines)
             clients.start(writers: 3, readers: 2)
             var losses = 0
-            var refusals = 0
+            var rejections = 0
             for _ in 0..<400 {
                 cluster.run(for: .milliseconds(10 + cluster.random.below(60)))
                 let machine = Int(cluster.random.below(UInt64(machines.count)))
@@ -235,14 +235,14 @@ import Testing
                     losses += 1
                     self.wipe(cluster, machine)
                 } else {
-                    refusals += 1
+                    rejections += 1
                 }
             }
             clients.stop()
             cluster.run(for: .seconds(12))
             clients.verify()
-            #expect(losses > 10 && refusals > 10, "SEED=\(seed): \(losses) and \(refusals)")
-            let whole = cluster.run(within: .seconds(30)) { cluster.isWhole(0) }
+            #expect(losses > 10 && rejections > 10, "SEED=\(seed): \(losses) and \(rejections)")
+            let whole = cluster.run(within: .seconds(30)) { cluster.isFullyReplicated(0) }
             #expect(whole != nil, "SEED=\(seed)")
             #expect(cluster.violations == [])
         }

@@ -33,20 +33,20 @@ import Testing
     private static let key = [UInt8](repeating: 1, count: ItemKey.bytesMin)
 
     private static func fault(_ message: NodeCore.Message, from sender: UInt16 = 1)
-        -> MessageFault?
+        -> InvalidMessageError?
     {
-        message.fault(from: NodeID(sender), in: self.layout, wall: self.wall)
+        message.validationError(from: NodeID(sender), in: self.layout, wall: self.wall)
     }
 
-    private static let joined = Stamp(time: 5, region: RegionID(0))
+    private static let joined = HybridTimestamp(time: 5, region: RegionID(0))
 
     private static func replica(_ node: UInt16) -> ReplicaID {
         ReplicaID(node: NodeID(node), incarnation: 1)
     }
 
-    private static func answer(leader: UInt16, destination: UInt8) -> NodeCore.Message {
+    private static func respond(leader: UInt16, destination: UInt8) -> NodeCore.Message {
         .replicated(
-            ReplicationAnswer(
+            ReplicationResponse(
                 epoch: self.group,
                 destination: RegionID(destination),
                 joined: self.joined,
@@ -60,14 +60,14 @@ import Testing
     private static func batch(
         time: UInt64,
         region: UInt8 = 1,
-        others: [Stamp] = [],
+        others: [HybridTimestamp] = [],
         source: UInt16 = 1
     ) throws -> NodeCore.Message {
-        let stamp = Stamp(time: time, region: RegionID(region))
+        let timestamp = HybridTimestamp(time: time, region: RegionID(region))
         let change = RemoteChange(
             ordinal: 1,
             key: self.key,
-            version: try #require(VersionVector(stamp: stamp, others: others)),
+            version: try #require(VersionVector(timestamp: timestamp, others: others)),
             image: nil,
             committedAt: .zero
         )
@@ -101,22 +101,22 @@ import Testing
         let far = NodeID(4)
         // Its layout may be on its way.
         #expect(Self.fault(.workDone(call: 1, .notLeader(hint: far))) == nil)
-        #expect(Self.fault(Self.answer(leader: 4, destination: 1)) == .node)
-        #expect(Self.fault(Self.answer(leader: 3, destination: 2)) == .region)
-        #expect(Self.fault(Self.answer(leader: 3, destination: 1)) == nil)
-        #expect(Self.fault(.globalTable(.inquiry(call: 1, from: far, table: "t"))) == .node)
-        let report = { (region: UInt8, joined: Stamp) in
+        #expect(Self.fault(Self.respond(leader: 4, destination: 1)) == .node)
+        #expect(Self.fault(Self.respond(leader: 3, destination: 2)) == .region)
+        #expect(Self.fault(Self.respond(leader: 3, destination: 1)) == nil)
+        #expect(Self.fault(.globalTable(.checkName(call: 1, from: far, table: "t"))) == .node)
+        let report = { (region: UInt8, joined: HybridTimestamp) in
             let report = PartitionReport(.filled, Self.group, to: RegionID(region), since: joined)
             return NodeCore.Message.partitionReport(TableID(1), report)
         }
         #expect(Self.fault(report(1, Self.joined)) == nil)
         #expect(Self.fault(report(2, Self.joined)) == .region)
-        #expect(Self.fault(report(1, Stamp(time: .max, region: RegionID(0)))) == .stamp)
+        #expect(Self.fault(report(1, HybridTimestamp(time: .max, region: RegionID(0)))) == .timestamp)
         let absent = { (region: UInt8) in
-            GlobalTableAnswer.absent(table: "t", Self.table, RegionID(region), listed: Self.joined)
+            GlobalTableSyncResponse.absent(table: "t", Self.table, RegionID(region), listed: Self.joined)
         }
-        #expect(Self.fault(.globalTableAnswer(absent(1))) == nil)
-        #expect(Self.fault(.globalTableAnswer(absent(9))) == .region)
+        #expect(Self.fault(.globalTableResponse(absent(1))) == nil)
+        #expect(Self.fault(.globalTableResponse(absent(9))) == .region)
     }
 
     @Test("replicas speak for themselves, and groups may have members that are new")
@@ -167,22 +167,22 @@ import Testing
     }
 
     @Test("stamps of a far future, of regions that are none, and batches that are none")
-    func stamps() throws {
+    func timestamps() throws {
         let now = Self.wall.nanoseconds
-        let latest = now + NodeCore.Message.stampAheadMax
+        let latest = now + NodeCore.Message.timestampAheadMax
         #expect(Self.fault(try Self.batch(time: latest)) == nil)
-        #expect(Self.fault(try Self.batch(time: latest + 1)) == .stamp)
-        #expect(Self.fault(try Self.batch(time: .max)) == .stamp)
+        #expect(Self.fault(try Self.batch(time: latest + 1)) == .timestamp)
+        #expect(Self.fault(try Self.batch(time: .max)) == .timestamp)
         #expect(Self.fault(try Self.batch(time: now, region: 2)) == .region)
         #expect(Self.fault(try Self.batch(time: now, source: 4)) == .node)
-        let other = Stamp(time: .max, region: RegionID(0))
-        #expect(Self.fault(try Self.batch(time: now, others: [other])) == .stamp)
+        let other = HybridTimestamp(time: .max, region: RegionID(0))
+        #expect(Self.fault(try Self.batch(time: now, others: [other])) == .timestamp)
         let index = IndexBatch(
             source: Self.group,
             extent: .backfill,
-            changes: [IndexChange(key: Self.key, stamp: other, image: nil)]
+            changes: [IndexChange(key: Self.key, timestamp: other, image: nil)]
         )
-        #expect(Self.fault(.work(call: 1, Self.group, .index(index))) == .stamp)
+        #expect(Self.fault(.work(call: 1, Self.group, .index(index))) == .timestamp)
         let empty = ReplicationBatch(
             table: "t",
             id: Self.table,
@@ -195,7 +195,7 @@ import Testing
         #expect(Self.fault(.replicate(empty)) == .unreadable)
         let late = WallTime(nanoseconds: .max)
         let message = try Self.batch(time: .max)
-        #expect(message.fault(from: NodeID(1), in: Self.layout, wall: late) == nil)
+        #expect(message.validationError(from: NodeID(1), in: Self.layout, wall: late) == nil)
     }
 
     @Test("global tables have replicas in regions of the topology")
@@ -203,12 +203,12 @@ import Testing
         for region in [1, 2] as [UInt8] {
             var record = try #require(CatalogSamples.records.first)
             var global = GlobalState(Self.table)
-            global.add(RegionID(region), sponsor: RegionID(0), at: Self.wall)
+            global.add(RegionID(region), backfillSource: RegionID(0), at: Self.wall)
             record.global = global
-            let notice = GlobalTableNotice.state(from: NodeID(1), record: record.encoded)
+            let notice = GlobalTableSyncRequest.state(from: NodeID(1), record: record.encoded)
             #expect(Self.fault(.globalTable(notice)) == (region == 1 ? nil : .region))
         }
-        let garbled = GlobalTableNotice.state(from: NodeID(1), record: [1])
+        let garbled = GlobalTableSyncRequest.state(from: NodeID(1), record: [1])
         #expect(Self.fault(.globalTable(garbled)) == .unreadable)
     }
 }
@@ -225,7 +225,7 @@ import Testing
     /// is checked, and the rest is trusted within a region.
     private static func isTrusted(_ message: NodeCore.Message) -> Bool {
         switch message {
-        case .raft, .snapshotChunk, .operation, .operationAnswer: true
+        case .raft, .snapshotChunk, .operation, .operationResponse: true
         default: false
         }
     }
@@ -275,7 +275,7 @@ import Testing
                     )
                 }
             pending += 1
-            cluster.ask(operation, of: machine) { _ in pending -= 1 }
+            cluster.send(operation, of: machine) { _ in pending -= 1 }
         }
         _ = cluster.run(within: .seconds(20), until: { pending == 0 })
         cluster.run(for: .seconds(2))
@@ -306,12 +306,12 @@ import Testing
             let machine = cluster.machines[sample.to]
             let sender = NodeID(UInt16(sample.from))
             let wall = machine.clock.now(cluster.now)
-            guard message.fault(from: sender, in: cluster.plan.layout, wall: wall) == nil else {
+            guard message.validationError(from: sender, in: cluster.plan.layout, wall: wall) == nil else {
                 refused += 1
                 continue
             }
             passed += 1
-            cluster.put(.message(message, from: sender), to: sample.to)
+            cluster.deliver(.message(message, from: sender), to: sample.to)
             cluster.run(for: .microseconds(100))
         }
         cluster.run(for: .seconds(1))

@@ -45,12 +45,12 @@ enum MessageSamples {
     }
 
     static let region: [NodeCore.Message] = [
-        .greeting(sentAt: Instant(nanoseconds: 1 << 60), boot: 9),
-        .greetingAcknowledged(sentAt: .zero),
+        .heartbeat(sentAt: Instant(nanoseconds: 1 << 60), boot: 9),
+        .heartbeatResponse(sentAt: .zero),
         .clockReading(at: Instant(nanoseconds: 5), wall: WallTime(nanoseconds: 1 << 60)),
-        .trace(TraceMark(trace: 1 << 64 | 2, parent: 3, .call(4))),
+        .trace(PeerTraceContext(trace: 1 << 64 | 2, parent: 3, .call(4))),
         .trace(
-            TraceMark(
+            PeerTraceContext(
                 trace: 1,
                 parent: 3,
                 .change(source: NodeID(2), Self.group, ordinal: 5, key: Array(0..<10))
@@ -79,7 +79,7 @@ enum MessageSamples {
         ),
         .raft(.catalog, from: Self.other, to: Self.replica, .resigned(Term(1))),
         .join(boot: 1 << 40),
-        .welcome(incarnation: .max, boot: 9),
+        .joinResponse(incarnation: .max, boot: 9),
         .snapshotChunk(
             SnapshotChunk(
                 group: Self.group,
@@ -90,7 +90,7 @@ enum MessageSamples {
                 stream: 1 << 33,
                 sequence: 2,
                 isLast: true,
-                beginning: SnapshotBeginning(
+                header: RaftSnapshotHeader(
                     applied: LogIndex(9),
                     members: Configuration(voters: [Self.replica, Self.other]),
                     membersIndex: LogIndex(3)
@@ -110,9 +110,9 @@ enum MessageSamples {
 
     static let work: [NodeCore.Message] = [
         .operation(call: 1 << 32, request: Self.bytes),
-        .operationAnswer(call: 7, .answered(status: 200, fields: [1], body: Self.bytes)),
-        .operationAnswer(call: 7, .notLeader(hint: nil)),
-        .operationAnswer(call: 7, .notLeader(hint: NodeID(9))),
+        .operationResponse(call: 7, .http(status: 200, fields: [1], body: Self.bytes)),
+        .operationResponse(call: 7, .notLeader(hint: nil)),
+        .operationResponse(call: 7, .notLeader(hint: NodeID(9))),
         .work(call: 1, Self.group, .read(keys: [[1, 2], []], isConsistent: true)),
         .work(
             call: 1,
@@ -159,8 +159,8 @@ enum MessageSamples {
         table: TableID(1 << 20),
         createdAt: WallTime(nanoseconds: 1 << 60)
     )
-    private static let version = VersionVector(Stamp(time: 3, region: RegionID(0)))
-        .replaced(by: Stamp(time: 9, region: RegionID(1)))
+    private static let version = VersionVector(HybridTimestamp(time: 3, region: RegionID(0)))
+        .replaced(by: HybridTimestamp(time: 9, region: RegionID(1)))
 
     private static let throttle = Throttle(
         .write,
@@ -170,9 +170,9 @@ enum MessageSamples {
         resource: "arn"
     )
 
-    private static var levels: CapacityNews.Entry {
-        var entry = CapacityNews.Entry(TableID(4), .write, whole: -7, peak: 9_000)
-        entry.ranges = [.init(RangeID(Self.group, slice: 3), 1_000_000)]
+    private static var levels: CapacityUpdate.Entry {
+        var entry = CapacityUpdate.Entry(TableID(4), .write, total: -7, peak: 9_000)
+        entry.ranges = [.init(ThrottleRangeID(Self.group, slice: 3), 1_000_000)]
         return entry
     }
 
@@ -181,29 +181,29 @@ enum MessageSamples {
         .partitionLost(TableID(4), Self.group),
         .partitionEnded(Self.group),
         .moveReport(Self.group, since: 9, isDone: true),
-        .heat(HeatReport([.init(Self.group, Heat(reads: 5, writes: 7), bytes: 9)])),
-        .capacity(CapacityNews(.spending, [.init(TableID(4), .read, whole: 500_000, peak: 0)])),
-        .capacity(CapacityNews(.levels, [Self.levels])),
+        .partitionLoad(PartitionLoadReport([.init(Self.group, LoadRate(reads: 5, writes: 7), bytes: 9)])),
+        .capacity(CapacityUpdate(.spending, [.init(TableID(4), .read, total: 500_000, peak: 0)])),
+        .capacity(CapacityUpdate(.levels, [Self.levels])),
         .workDone(call: 2, .throttled(Self.throttle)),
-        .operationAnswer(call: 2, .refused(ServiceError(Self.throttle))),
+        .operationResponse(call: 2, .failure(ServiceError(Self.throttle))),
         .lineage(.parent(Self.group, of: PartitionID(9), .caughtUp)),
         .lineage(
             .retired(
                 Self.group,
-                Discharge(indexes: true, regions: false, triggers: [3]),
+                RetiredDeliveryStatus(indexes: true, regions: false, triggers: [3]),
                 .conflicts
             )
         ),
-        .ask(call: 7, request: [1, 2]),
+        .statementRequest(call: 7, request: [1, 2]),
         .partitionReport(
             TableID(4),
-            PartitionReport(.passedOn, Self.group, to: RegionID(2), since: Self.version.stamp)
+            PartitionReport(.passedOn, Self.group, to: RegionID(2), since: Self.version.timestamp)
         ),
         .replicate(
             ReplicationBatch(
                 table: "music",
                 id: Self.table,
-                joined: Self.version.stamp,
+                joined: Self.version.timestamp,
                 sourceNode: NodeID(3),
                 keys: .whole,
                 chunk: 2,
@@ -211,37 +211,37 @@ enum MessageSamples {
                 isRelayed: true
             )
         ),
-        .replicated(Self.answer(.applied(upTo: 1 << 30))),
-        .replicated(Self.answer(.appliedChunk(3))),
-        .replicated(Self.answer(.gap(have: 0, sentAt: Instant(nanoseconds: 7)))),
-        .replicated(Self.answer(.untaken)),
-        .replicated(Self.answer(.made(question: 7, by: Self.group, changes: 300))),
-        .globalTable(.inquiry(call: 1, from: NodeID(2), table: "music")),
+        .replicated(Self.respond(.applied(upTo: 1 << 30))),
+        .replicated(Self.respond(.appliedChunk(3))),
+        .replicated(Self.respond(.gap(have: 0, sentAt: Instant(nanoseconds: 7)))),
+        .replicated(Self.respond(.notAccepted)),
+        .replicated(Self.respond(.changeCount(query: 7, by: Self.group, changes: 300))),
+        .globalTable(.checkName(call: 1, from: NodeID(2), table: "music")),
         .globalTable(.state(from: NodeID(2), record: Self.bytes)),
-        .globalTable(.question(call: 1, from: NodeID(2), table: "music", Self.table)),
-        .globalTableAnswer(.inquired(call: 1, exists: true)),
-        .globalTableAnswer(
+        .globalTable(.confirmReplica(call: 1, from: NodeID(2), table: "music", Self.table)),
+        .globalTableResponse(.nameChecked(call: 1, exists: true)),
+        .globalTableResponse(
             .confirmed(table: "music", Self.table, RegionID(1), Self.version, digest: 1 << 60)
         ),
-        .globalTableAnswer(
-            .absent(table: "music", Self.table, RegionID(1), listed: Self.version.stamp)
+        .globalTableResponse(
+            .absent(table: "music", Self.table, RegionID(1), listed: Self.version.timestamp)
         ),
-        .globalTableAnswer(.present(call: 1, record: nil)),
-        .globalTableAnswer(.present(call: 1, record: Self.bytes)),
+        .globalTableResponse(.present(call: 1, record: nil)),
+        .globalTableResponse(.present(call: 1, record: Self.bytes)),
         .probe(id: 5, sentAt: Instant(nanoseconds: 6)),
         .probeLoad(id: 1 << 50, sentAt: Instant(nanoseconds: 6), padding: Self.bytes),
-        .probeAnswer(
+        .probeResponse(
             id: 5,
             sentAt: Instant(nanoseconds: 6),
             arrivedAt: Instant(nanoseconds: 7)
         ),
     ]
 
-    private static func answer(_ outcome: ShipmentOutcome) -> ReplicationAnswer {
-        ReplicationAnswer(
+    private static func respond(_ outcome: ReplicationOutcome) -> ReplicationResponse {
+        ReplicationResponse(
             epoch: Self.group,
             destination: RegionID(1),
-            joined: Self.version.stamp,
+            joined: Self.version.timestamp,
             keys: .whole,
             leader: NodeID(4),
             outcome: outcome

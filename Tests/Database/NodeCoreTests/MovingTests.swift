@@ -53,7 +53,7 @@ private struct Region {
         until holds: () -> Bool
     ) {
         let took = self.cluster.run(within: .seconds(60), every: .milliseconds(10), until: holds)
-        #expect(took != nil, "\(what): \(self.cluster.ringFault ?? "")", sourceLocation: location)
+        #expect(took != nil, "\(what): \(self.cluster.ringViolation ?? "")", sourceLocation: location)
     }
 
     /// Until a part of a snapshot has come to a node, and more is to come.
@@ -64,10 +64,10 @@ private struct Region {
 
     /// All comes to where the ring wants it, and every item is read at a node.
     func expectRest(at node: Int, _ location: SourceLocation = #_sourceLocation) {
-        self.wait("rest", location) { self.cluster.isWhole(0) && self.cluster.ringFault == nil }
+        self.wait("rest", location) { self.cluster.isFullyReplicated(0) && self.cluster.ringViolation == nil }
         let found = (0..<Self.items).count { number in
             let get = Requests.get("things", Requests.key("key-\(number)"))
-            return self.cluster.ask(get, of: node).item?.value == number
+            return self.cluster.send(get, of: node).item?.value == number
         }
         #expect(found == Self.items, sourceLocation: location)
         #expect(self.cluster.violations == [], sourceLocation: location)
@@ -82,7 +82,7 @@ private struct Region {
         let after = cluster.plan.layout.ring(of: RegionID(0))
         let planned = RingChange(
             cluster.machines[0].process!.loop.node.placedGroups,
-            from: cluster.plan.layout.founders(of: RegionID(0)),
+            from: cluster.plan.layout.initialRing(of: RegionID(0)),
             to: after,
             replicationFactor: 3
         )
@@ -90,11 +90,11 @@ private struct Region {
             CounterClients(cluster, "things", "counter-\($0)", targets: [0, 1, 2])
         }
         for client in clients { client.start(writers: 1, readers: 1) }
-        cluster.change(NodeChange(adding: [3, 4, 5]))
+        cluster.changeNodes(NodeChange(adding: [3, 4, 5]))
         var atOnce = 0
         region.wait("rest") {
-            atOnce = max(atOnce, region.status(0).underWay.count)
-            return cluster.ringFault == nil
+            atOnce = max(atOnce, region.status(0).inFlight.count)
+            return cluster.ringViolation == nil
         }
         for client in clients { client.stop() }
         region.expectRest(at: 5)
@@ -116,7 +116,7 @@ private struct Region {
     func allReplaced(nodes: Int) {
         let region = Region(nodes: nodes, spares: nodes, copies: nodes)
         let new = Array(nodes..<2 * nodes)
-        region.cluster.change(NodeChange(adding: new, removing: Array(0..<nodes)))
+        region.cluster.changeNodes(NodeChange(adding: new, removing: Array(0..<nodes)))
         region.expectRest(at: nodes)
         #expect(region.status(nodes).members.filter(\.votes).map { Int($0.node.index) } == new)
         #expect((0..<nodes).allSatisfy { !region.cluster.machines[$0].isAlive })
@@ -130,7 +130,7 @@ private struct Region {
 
     @Test("one node becomes three, and the region outlives it") func oneToThree() {
         let region = Region(nodes: 1, spares: 2)
-        region.cluster.change(NodeChange(adding: [1, 2]))
+        region.cluster.changeNodes(NodeChange(adding: [1, 2]))
         region.expectRest(at: 2)
         #expect(region.status(0).members.allSatisfy { $0.votes && $0.replicas == 12 })
         region.cluster.crash(0)
@@ -142,10 +142,10 @@ private struct Region {
         )
     }
 
-    @Test("a dead node is replaced", arguments: [NodeChange.End.dead, .gone])
-    func deadReplaced(end: NodeChange.End) {
+    @Test("a dead node is replaced", arguments: [NodeChange.RemovalMode.dead, .gone])
+    func deadReplaced(end: NodeChange.RemovalMode) {
         let region = Region(spares: 1)
-        region.cluster.change(NodeChange(adding: [3], removing: [0], end: end))
+        region.cluster.changeNodes(NodeChange(adding: [3], removing: [0], end: end))
         region.expectRest(at: 3)
         #expect(region.phase(of: 0, knownTo: 1) == .gone)
     }
@@ -153,7 +153,7 @@ private struct Region {
     @Test("moves go on after a crash in the middle", arguments: 0..<4, [false, true])
     func struck(node: Int, losesDisk: Bool) {
         let region = Region(spares: 1, isSlow: true)
-        region.cluster.change(NodeChange(adding: [3], removing: [0]))
+        region.cluster.changeNodes(NodeChange(adding: [3], removing: [0]))
         region.waitUntilFilling(3)
         if losesDisk { region.cluster.loseDisk(node) } else { region.cluster.crash(node) }
         region.cluster.run(for: .seconds(1))
@@ -164,7 +164,7 @@ private struct Region {
     @Test("a new node that stays dead holds nothing up, and is removed") func newNodeDies() {
         let region = Region(spares: 2, isSlow: true)
         let cluster = region.cluster
-        cluster.change(NodeChange(adding: [3, 4]))
+        cluster.changeNodes(NodeChange(adding: [3, 4]))
         region.waitUntilFilling(3)
         cluster.crash(3)
         cluster.insist(Requests.create("later"), of: 0)
@@ -173,15 +173,15 @@ private struct Region {
         let status = region.status(0)
         #expect(status.members[3].phase == .joining && status.members[3].replicas == 0)
         #expect(status.movesUndone > 0 && status.waitsFor == [NodeID(3)])
-        cluster.change(NodeChange(removing: [3], end: .dead))
+        cluster.changeNodes(NodeChange(removing: [3], end: .dead))
         region.expectRest(at: 4)
     }
 
     @Test("a new node passes on no write before its answer has a way back") func noWayBack() {
         let region = Region(spares: 1)
         let cluster = region.cluster
-        cluster.cut(1, 3)
-        cluster.change(NodeChange(adding: [3]))
+        cluster.cut(from: 1, to: 3)
+        cluster.changeNodes(NodeChange(adding: [3]))
         region.wait("the catalog") { region.phase(of: 3, knownTo: 3) != nil }
         let clients = (0..<8).map {
             CounterClients(cluster, "things", "counter-\($0)", targets: [3])
@@ -195,26 +195,26 @@ private struct Region {
     }
 
     @Test("a new node that is cut off does not pass for healthy where the founders have left")
-    func cutOffAfterFounders() {
+    func cutOffAfterInitialMembers() {
         let region = Region(spares: 4)
-        region.cluster.change(NodeChange(adding: [3, 4, 5], removing: [0, 1, 2]))
+        region.cluster.changeNodes(NodeChange(adding: [3, 4, 5], removing: [0, 1, 2]))
         region.expectRest(at: 3)
         region.cluster.isolate(6)
-        region.cluster.change(NodeChange(adding: [6]))
+        region.cluster.changeNodes(NodeChange(adding: [6]))
         region.cluster.run(for: .seconds(2))
-        let node = region.cluster.machines[6].process?.loop.node.hearing(now: region.cluster.now)
+        let node = region.cluster.machines[6].process?.loop.node.reachability(now: region.cluster.now)
         #expect(node == .byFew)
     }
 
     @Test("as many new nodes as old ones die, and the old ones go on serving") func allNewDie() {
         let region = Region(spares: 3)
-        region.cluster.change(NodeChange(adding: [3, 4, 5]))
+        region.cluster.changeNodes(NodeChange(adding: [3, 4, 5]))
         for node in 3..<6 { region.cluster.crash(node) }
         region.cluster.run(for: .seconds(3))
         #expect(
-            region.cluster.machines[0].process?.loop.node.hearing(now: region.cluster.now) == .byAll
+            region.cluster.machines[0].process?.loop.node.reachability(now: region.cluster.now) == .byAll
         )
-        #expect(region.cluster.ask(Requests.get("things", Requests.key("key-7")), of: 0).isSuccess)
+        #expect(region.cluster.send(Requests.get("things", Requests.key("key-7")), of: 0).isSuccess)
         for node in 3..<6 { region.cluster.start(node) }
         region.expectRest(at: 3)
     }
@@ -222,14 +222,14 @@ private struct Region {
     @Test("a node whose replacement dies gets back what it gave") func replacementDies() {
         let region = Region(spares: 1, isSlow: true)
         let change = NodeChange(adding: [3], removing: [0])
-        region.cluster.change(change)
+        region.cluster.changeNodes(change)
         region.wait("a move") { region.status(1).movesDone > 0 }
         region.cluster.crash(3)
-        region.wait("going back") { region.status(1).isAtRest }
+        region.wait("going back") { region.status(1).isBalanced }
         #expect(region.status(1).members.map(\.replicas) == [12, 12, 12, 0])
         #expect(region.phase(of: 0, knownTo: 1) == .leaving && !region.status(0).mayStop)
         region.cluster.cancel(change)
-        region.cluster.change(NodeChange(removing: [3], end: .dead))
+        region.cluster.changeNodes(NodeChange(removing: [3], end: .dead))
         region.expectRest(at: 0)
     }
 
@@ -244,13 +244,13 @@ private struct Region {
             cluster.machines[1].process!.loop.node.ringStatus(now: cluster.now)
         }
         let held = status().members[0].replicas
-        cluster.change(NodeChange(adding: [5], removing: [0]))
+        cluster.changeNodes(NodeChange(adding: [5], removing: [0]))
         cluster.crash(5)
         cluster.run(for: .seconds(10))
         #expect(held > 0 && status().movesDone == 0 && status().members[0].phase == .leaving)
         cluster.start(5)
         let took = cluster.run(within: .seconds(60), every: .milliseconds(50)) {
-            cluster.ringFault == nil
+            cluster.ringViolation == nil
         }
         #expect(took != nil && status().movesDone == held && status().members[5].replicas == held)
         #expect(cluster.violations == [])
@@ -265,7 +265,7 @@ private struct Region {
         for number in 0..<70 { cluster.insist(Requests.create("table-\(number)"), of: 0) }
         for number in 0..<70 { cluster.insist(.table(.delete("table-\(number)")), of: 0) }
         let change = NodeChange(removing: [3])
-        cluster.change(change)
+        cluster.changeNodes(change)
         region.wait("drained") { region.phase(of: 3, knownTo: 1) == .drained }
         cluster.cancel(change)
         cluster.resume(3)
@@ -278,7 +278,7 @@ private struct Region {
     func catalogStays() {
         let region = Region(nodes: 4, spares: 1)
         let cluster = region.cluster
-        cluster.change(NodeChange(adding: [4]))
+        cluster.changeNodes(NodeChange(adding: [4]))
         region.expectRest(at: 1)
         func state() -> [UInt64] {
             let process = cluster.machines[1].process!
@@ -310,8 +310,8 @@ private struct Region {
     func lateLeader() {
         for bug in [nil, Primitives.Bug.staleLeaderRegroups] {
             let region = Region(nodes: 4, spares: 0, bug: bug)
-            region.cluster.cut(0, 1)
-            region.cluster.change(NodeChange(removing: [3]))
+            region.cluster.cut(from: 0, to: 1)
+            region.cluster.changeNodes(NodeChange(removing: [3]))
             region.cluster.run(for: .seconds(8))
             #expect(region.cluster.violations.isEmpty == (bug == nil))
             region.cluster.healAll()
@@ -322,7 +322,7 @@ private struct Region {
     @Test("no disk of a group's only copy may go, also not the one that it moves to")
     func onlyCopy() {
         let region = Region(nodes: 1, spares: 1, copies: 1, partitions: 1, isSlow: true)
-        region.cluster.change(NodeChange(adding: [1], removing: [0]))
+        region.cluster.changeNodes(NodeChange(adding: [1], removing: [0]))
         region.waitUntilFilling(1)
         #expect(!region.cluster.survives(losing: 0) && !region.cluster.survives(losing: 1))
         region.expectRest(at: 1)

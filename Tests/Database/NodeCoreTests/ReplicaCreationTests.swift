@@ -26,28 +26,28 @@ import Testing
         for seed in Seeds.first(3) {
             let cluster = self.cluster(seed)
             cluster.insist(Requests.addReplica("music", 1), of: 0)
-            #expect(cluster.ask(.table(.describe("music")), of: 0).table?.status == .updating)
-            var refusals = 0
+            #expect(cluster.send(.table(.describe("music")), of: 0).table?.status == .updating)
+            var rejections = 0
             let took = cluster.run(within: .seconds(20)) {
                 guard !cluster.isActive("music", in: 1) else { return true }
-                let table = cluster.ask(.table(.describe("music")), of: 3)
+                let table = cluster.send(.table(.describe("music")), of: 3)
                 guard let status = table.table?.status else { return false }
-                let read = cluster.ask(Requests.get("music", Requests.key("item-1")), of: 4)
-                let write = cluster.ask(
-                    Requests.put("music", Requests.item("new", value: refusals)),
+                let read = cluster.send(Requests.get("music", Requests.key("item-1")), of: 4)
+                let write = cluster.send(
+                    Requests.put("music", Requests.item("new", value: rejections)),
                     of: 5
                 )
                 guard status == .creating, !cluster.isActive("music", in: 1) else { return false }
                 #expect(read.error == .requestedResourceNotFound || read.item?.value == 1)
-                if read.error == .requestedResourceNotFound { refusals += 1 }
+                if read.error == .requestedResourceNotFound { rejections += 1 }
                 #expect(write.error == .requestedResourceNotFound || read.item?.value == 1)
                 return false
             }
             #expect(took != nil, "SEED=\(seed)")
-            #expect(refusals > 0, "SEED=\(seed)")
+            #expect(rejections > 0, "SEED=\(seed)")
             for number in 0..<Self.count {
                 let get = Requests.get("music", Requests.key("item-\(number)"))
-                let found = cluster.ask(get, of: 3 + number % 3)
+                let found = cluster.send(get, of: 3 + number % 3)
                 #expect(found.item?.value == number, "SEED=\(seed)")
             }
             #expect(cluster.violations == [])
@@ -76,7 +76,7 @@ import Testing
         let leader = try #require(cluster.catalogLeader(knownTo: 3))
         let isThere = { cluster.machines[leader].process?.loop.node.tableVersion("music") != 0 }
         #expect(cluster.run(within: .seconds(10)) { !isThere() } != nil)
-        cluster.put(try #require(first), to: leader)
+        cluster.deliver(try #require(first), to: leader)
         #expect((cluster.run(within: .seconds(1), until: isThere) != nil) == (bug != nil))
     }
 }

@@ -37,12 +37,12 @@ private struct Replicated {
         (self.table.options.globals, self.table.options.encryption) = ([index], encryption)
     }
 
-    private func plane(_ region: String) -> (ControlPlane, KeyDesk) {
+    private func plane(_ region: String) -> (ControlPlane, TableKeyService) {
         let (id, wall) = (Self.layout.region(named: region)!, WallTime(seconds: self.second))
         let ring = HashRing([RingMember(node: NodeID(0), name: "node", zone: "a")])
         var catalog = Catalog(region: id, ring: ring, replicationFactor: 1)
         _ = catalog.apply(.createTable(self.table), at: 1)
-        let rounds = CatalogRounds(region: id, former: [], delay: 0, streamsKeptFor: 1)
+        let rounds = CatalogReconciler(region: id, former: [], delay: 0, streamsKeptFor: 1)
         let plane = ControlPlane(
             catalog,
             rounds,
@@ -51,7 +51,7 @@ private struct Replicated {
             wall: wall,
             limitsChanges: true
         )
-        return (plane, KeyDesk(KeyBook(), catalog, Self.layout, .real, now: wall))
+        return (plane, TableKeyService(KMSKeyStates(), catalog, Self.layout, .real, now: wall))
     }
 
     func shown(in region: String) -> TableDescription {
@@ -73,12 +73,12 @@ private struct Replicated {
         let (plane, keys) = self.plane(region)
         do throws(ServiceError) {
             let free = (0..<3).map { RegionID(UInt8($0)) }
-            let decision = try plane.decide(try keys.admitted(.update(request)), free: free)
+            let decision = try plane.decide(try keys.resolvingKeys(in: .update(request)), free: free)
             guard case .propose(let command, _, _) = decision,
                 case .changeTable(let next)? = try? CatalogCommand(decoding: command.encoded)
             else { return "no change" }
             self.table = next
-            for region in free { self.table.global?.mark(region, .active) }
+            for region in free { self.table.global?.setStatus(of: region, to: .active) }
             return nil
         } catch {
             return error.message
@@ -109,8 +109,8 @@ private struct Replicated {
     private let missing = "KMSMasterKeyId must be specified for each replica."
     private let mixed = "must either be Customer Managed CMK or AWS Managed CMK."
 
-    private func limit(_ units: Int, of index: String? = nil) -> [ReplicaReads] {
-        [ReplicaReads(index: index, unitsMax: units)]
+    private func limit(_ units: Int, of index: String? = nil) -> [ReplicaReadCapacity] {
+        [ReplicaReadCapacity(index: index, unitsMax: units)]
     }
 
     @Test("a class override applies to one replica and to the replicas that it adds")

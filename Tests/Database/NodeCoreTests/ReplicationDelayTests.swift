@@ -34,7 +34,7 @@ import Testing
             let start = cluster.now
             for number in 0..<300 {
                 cluster.after(.milliseconds(UInt64(number))) {
-                    cluster.ask(Requests.put("music", Requests.item("k\(number)", value: 1)), of: 0)
+                    cluster.send(Requests.put("music", Requests.item("k\(number)", value: 1)), of: 0)
                     { _ in }
                 }
             }

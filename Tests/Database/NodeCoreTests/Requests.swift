@@ -59,7 +59,7 @@ enum Requests {
             ValueBinding(placeholder: Array(":one".utf8), value: .number(DecimalNumber(1)))
         ]
         if let least {
-            request.terms.condition = Array("v >= :least".utf8)
+            request.options.condition = Array("v >= :least".utf8)
             values.append(
                 ValueBinding(
                     placeholder: Array(":least".utf8),
@@ -67,8 +67,8 @@ enum Requests {
                 )
             )
         }
-        request.terms.bindings = ExpressionBindings(values: values)
-        request.terms.returnValues = .updatedNew
+        request.options.bindings = ExpressionBindings(values: values)
+        request.options.returnValues = .updatedNew
         return .write(request)
     }
 

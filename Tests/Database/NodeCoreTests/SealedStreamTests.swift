@@ -43,7 +43,7 @@ import Testing
             let shards = try consumer.describe(former).shards
             let iterators = try shards.map { try consumer.iterator(former, $0.name) }
             cluster.insist(.table(.delete("music")), of: 1)
-            #expect(cluster.ask(.table(.describe("music")), of: 2).error != nil)
+            #expect(cluster.send(.table(.describe("music")), of: 2).error != nil)
             self.make(cluster, 21...30)
 
             let streams = consumer.list("music")
@@ -76,11 +76,11 @@ import Testing
             cluster.insist(.table(.delete("music")), of: (absent + 1) % 3)
             cluster.start(absent)
             for node in 0..<3 {
-                #expect(cluster.run(within: .seconds(30)) { cluster.isWhole(0) } != nil)
+                #expect(cluster.run(within: .seconds(30)) { cluster.isFullyReplicated(0) } != nil)
                 if node == absent { cluster.crash(node) } else { cluster.loseDisk(node) }
                 cluster.start(node)
             }
-            #expect(cluster.run(within: .seconds(30)) { cluster.isWhole(0) } != nil)
+            #expect(cluster.run(within: .seconds(30)) { cluster.isFullyReplicated(0) } != nil)
             #expect(try consumer.values(stream) == Array(1...40), "SEED=\(seed)")
             #expect(cluster.violations == [])
         }
@@ -99,7 +99,7 @@ import Testing
         #expect(self.groups(cluster) == 3 && consumer.list("music") == [stream])
         let gone = cluster.run(within: .seconds(10)) { self.groups(cluster) == 1 }
         #expect(gone != nil && consumer.list("music").isEmpty)
-        let late = cluster.ask(.stream(.records(iterator, limit: 1)), of: 0)
+        let late = cluster.send(.stream(.records(iterator, limit: 1)), of: 0)
         #expect(late.error?.kind == .resourceNotFound)
         #expect(cluster.violations == [])
     }

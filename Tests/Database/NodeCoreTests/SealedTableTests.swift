@@ -40,13 +40,13 @@ import Testing
         #expect(dropped.count == 4 && partitions.count == 4)
         #expect(Set(dropped).isDisjoint(with: partitions.map(\.id)))
         #expect(self.catalog.tables.isEmpty && self.catalog.map.partition(partitions[0].id) == nil)
-        #expect(self.catalog.place(of: partitions[0].id) == partitions[0])
-        #expect(self.catalog.home(of: partitions[0].id) == sealed.id)
+        #expect(self.catalog.placement(of: partitions[0].id) == partitions[0])
+        #expect(self.catalog.tableID(of: partitions[0].id) == sealed.id)
         // A node that lost its disk has its places there, too.
         let node = partitions[0].replicas[0].node
         let next = ReplicaID(node: node, incarnation: 2)
         _ = self.apply(.registerNode(next, boot: 1))
-        #expect(self.catalog.place(of: partitions[0].id)?.replicas[0] == next)
+        #expect(self.catalog.placement(of: partitions[0].id)?.replicas[0] == next)
     }
 
     @Test("are those that served and had a stream") mutating func others() throws {
@@ -62,7 +62,7 @@ import Testing
         let dropped = try self.seal("music")
         #expect(Set(partitions).isSubset(of: dropped) && dropped.count == 8)
         #expect(self.catalog.sealedTables.count == Catalog.sealedTablesMax)
-        #expect(self.catalog.streamedTable(first.id) == nil)
+        #expect(self.catalog.liveOrSealedTable(first.id) == nil)
     }
 
     @Test("let their triggers be changed and removed, and nothing else") mutating func triggers()
@@ -98,22 +98,22 @@ import Testing
     @Test("are forgotten when no stream of theirs can be read") mutating func rounds() throws {
         try self.seal("music")
         let sealed = self.catalog.sealedTables[0].id
-        var rounds = CatalogRounds(
+        var rounds = CatalogReconciler(
             region: RegionID(1),
             former: [],
             delay: 0,
             streamsKeptFor: .seconds(10)
         )
-        for (second, steps) in [14: [], 15: [.propose(.forgetSealed(sealed))]]
-            as [UInt64: [CatalogRounds.Step]]
+        for (second, steps) in [14: [], 15: [.propose(.removeSealed(sealed))]]
+            as [UInt64: [CatalogReconciler.Step]]
         {
-            rounds.begin(now: .zero, wall: WallTime(nanoseconds: second * 1_000_000_000))
-            #expect(rounds.round(self.catalog) == steps)
+            rounds.setTime(now: .zero, wall: WallTime(nanoseconds: second * 1_000_000_000))
+            #expect(rounds.reconcile(self.catalog) == steps)
         }
-        guard case .forgotten(let partitions) = self.apply(.forgetSealed(sealed)) else {
+        guard case .sealedTableRemoved(let partitions) = self.apply(.removeSealed(sealed)) else {
             throw ServiceError.tableNotFound("music")
         }
         #expect(partitions.count == 4 && self.catalog.sealedTables.isEmpty)
-        #expect(self.apply(.forgetSealed(sealed)) == .forgotten(partitions: []))
+        #expect(self.apply(.removeSealed(sealed)) == .sealedTableRemoved(partitions: []))
     }
 }

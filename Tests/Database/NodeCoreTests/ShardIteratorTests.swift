@@ -34,8 +34,8 @@ import Testing
         let stream = try #require(consumer.list("music").first)
         let shard = try #require(try consumer.describe(stream).shards.first).name
         let good = try consumer.iterator(stream, shard)
-        func expectAnswer(_ operation: StreamOperation) {
-            let outcome = cluster.ask(.stream(operation), of: 0)
+        func expectResponse(_ operation: StreamOperation) {
+            let outcome = cluster.send(.stream(operation), of: 0)
             #expect(outcome.response != nil || outcome.error != nil, "\(operation)")
             #expect(outcome.error?.kind != .internalServer, "\(operation)")
         }
@@ -48,9 +48,9 @@ import Testing
             iterators[3].position = number
             iterators[4].since = time
             iterators[5].issuedAt = time
-            for iterator in iterators { expectAnswer(.records(iterator, limit: 10)) }
+            for iterator in iterators { expectResponse(.records(iterator, limit: 10)) }
             for start in [ShardIteratorStart.at(number), .after(number), .time(time)] {
-                expectAnswer(.iterator(stream, shard: shard, start))
+                expectResponse(.iterator(stream, shard: shard, start))
             }
         }
         #expect(cluster.violations == [])

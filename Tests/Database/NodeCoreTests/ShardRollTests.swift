@@ -23,7 +23,7 @@ import Testing
         }
         #expect(open.count == 4)
         for _ in 0..<3 {
-            for node in 0..<3 { cluster.put(.rollShards(open), to: node) }
+            for node in 0..<3 { cluster.deliver(.rollShards(open), to: node) }
             cluster.run(for: .milliseconds(5))
         }
         let shards = try consumer.describe(stream).shards
@@ -32,9 +32,9 @@ import Testing
     }
 
     @Test("streams that have ended leave their room to those that grow") func room() {
-        #expect(StreamRoom.share(of: 1_000, growing: 0, ended: []) == 1_000)
-        #expect(StreamRoom.share(of: 1_000, growing: 4, ended: []) == 250)
-        #expect(StreamRoom.share(of: 1_000, growing: 1, ended: [10, 20, 0]) == 970)
-        #expect(StreamRoom.share(of: 1_000, growing: 1, ended: [10, 5_000]) == 495)
+        #expect(StreamStorageBudget.share(of: 1_000, growing: 0, ended: []) == 1_000)
+        #expect(StreamStorageBudget.share(of: 1_000, growing: 4, ended: []) == 250)
+        #expect(StreamStorageBudget.share(of: 1_000, growing: 1, ended: [10, 20, 0]) == 970)
+        #expect(StreamStorageBudget.share(of: 1_000, growing: 1, ended: [10, 5_000]) == 495)
     }
 }

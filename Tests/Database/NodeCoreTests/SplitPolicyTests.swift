@@ -16,7 +16,7 @@ private struct Region {
     private let nodes = (0..<3).map { NodeID(UInt16($0)) }
 
     /// What each node says of each partition, by their places; node 0 leads.
-    typealias Say = (_ node: Int, _ place: Int, inout HeatReport.Entry?) -> Void
+    typealias Say = (_ node: Int, _ place: Int, inout PartitionLoadReport.Entry?) -> Void
 
     init(born: Int) {
         let members = self.nodes.map {
@@ -48,9 +48,9 @@ private struct Region {
         _ = self.catalog.apply(command, at: self.catalog.version + 1)
     }
 
-    mutating func carryOut(_ reshaping: Reshaping) {
+    mutating func execute(_ reshaping: RepartitionPlan) {
         self.apply(.lineage(.begin(reshaping, .hand, at: self.wall)))
-        let id = self.catalog.lineage.underWay[0].id
+        let id = self.catalog.lineage.inFlight[0].id
         self.apply(.lineage(.drain(id)))
         self.apply(.lineage(.close(id)))
         self.apply(.lineage(.finish(id, at: self.wall)))
@@ -62,17 +62,17 @@ private struct Region {
         for _ in 0..<seconds {
             self.now = self.now + .seconds(1)
             for (node, id) in self.nodes.enumerated() {
-                let entries: [HeatReport.Entry] = self.partitions.enumerated().compactMap {
+                let entries: [PartitionLoadReport.Entry] = self.partitions.enumerated().compactMap {
                     place,
                     partition in
-                    var entry: HeatReport.Entry? =
-                        .init(partition, Heat(), bytes: node == 0 ? 1_000 : nil)
+                    var entry: PartitionLoadReport.Entry? =
+                        .init(partition, LoadRate(), bytes: node == 0 ? 1_000 : nil)
                     say(node, place, &entry)
                     return entry
                 }
-                self.policy.take(HeatReport(entries), from: id, now: self.now)
+                self.policy.record(PartitionLoadReport(entries), from: id, now: self.now)
             }
-            decisions += self.policy.round(self.catalog, self.limits, now: self.now)
+            decisions += self.policy.decide(self.catalog, self.limits, now: self.now)
         }
         return decisions
     }
@@ -85,7 +85,7 @@ private struct Region {
 
     private func reading(_ units: UInt64, _ keys: [ItemKey]) -> Region.Say {
         { _, _, entry in
-            entry?.heat.reads = units * 1_000
+            entry?.load.reads = units * 1_000
             entry?.keys = keys
         }
     }
@@ -118,24 +118,24 @@ private struct Region {
     @Test("only what was split is merged, and not at once") func cold() {
         var region = Region(born: 2)
         #expect(region.run(seconds: 30).isEmpty)
-        region.carryOut(.split(region.partitions[1], at: KeyBoundary(3 << 62)))
+        region.execute(.split(region.partitions[1], at: KeyBoundary(3 << 62)))
         #expect(region.run(seconds: 10).isEmpty)
-        let merge = Reshaping.merge(region.partitions[1], region.partitions[2])
+        let merge = RepartitionPlan.merge(region.partitions[1], region.partitions[2])
         #expect(region.run(seconds: 1).map(\.reshaping) == [merge])
         // By hand it has come back to as many as it was born with.
-        region.carryOut(.merge(region.partitions[0], region.partitions[1]))
+        region.execute(.merge(region.partitions[0], region.partitions[1]))
         #expect(region.run(seconds: 30).isEmpty)
     }
 
     @Test("what is unknown, lukewarm or not small is not merged", arguments: 0..<4)
     func notCold(reason: Int) {
         var region = Region(born: 1)
-        region.carryOut(.split(region.partitions[0], at: KeyBoundary(1 << 63)))
+        region.execute(.split(region.partitions[0], at: KeyBoundary(1 << 63)))
         let decisions = region.run(seconds: 30) { node, place, entry in
             switch reason {
             case 0: if node == 2, place == 1 { entry = nil }
             case 1: entry?.bytes = nil
-            case 2: if node == 0 { entry?.heat.writes = 125_000 }
+            case 2: if node == 0 { entry?.load.writes = 125_000 }
             default: if node == 0 { entry?.bytes = 10 << 27 }
             }
         }

@@ -37,7 +37,7 @@ final class SteppedCluster {
         cluster.insist(.table(.update(update)), of: 0)
         cluster.run(for: .seconds(1))
         cluster.spread("music", to: 1..<max(1, regions))
-        cluster.takeFaultEffects { [unowned self] in self.effects.append($0) }
+        cluster.observeFaultEffects { [unowned self] in self.effects.append($0) }
     }
 
     func put(_ name: String, _ value: Int, at node: Int = 0) {
@@ -62,7 +62,7 @@ final class SteppedCluster {
     }
 
     func send(_ event: Event) {
-        for node in self.live { self.cluster.put(event, to: node) }
+        for node in self.live { self.cluster.deliver(event, to: node) }
         self.cluster.run(for: .milliseconds(5))
     }
 
@@ -78,7 +78,7 @@ final class SteppedCluster {
     @discardableResult
     func deliver(_ selection: DeliverySelection) throws -> [Int?] {
         self.effects = []
-        for node in self.live { self.cluster.put(.deliver(0, selection), to: node) }
+        for node in self.live { self.cluster.deliver(.deliver(0, selection), to: node) }
         _ = try #require(
             self.cluster.run(within: .seconds(9)) { self.effects.count == self.live.count }
         )
@@ -98,7 +98,7 @@ final class SteppedCluster {
         outcome: Outcome, isStale: Bool
     ) {
         self.effects = []
-        let outcome = self.cluster.ask(operation, of: node, as: effect)
+        let outcome = self.cluster.send(operation, of: node, as: effect)
         return (outcome, !self.effects.isEmpty)
     }
 }

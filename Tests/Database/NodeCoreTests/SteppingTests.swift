@@ -27,7 +27,7 @@ import Testing
         _ count: (borrowing Node) -> UInt64
     ) -> UInt64 {
         stepped.cluster.machines.filter { Int($0.region.rank) == region && $0.isAlive }
-            .reduce(0) { $0 + ($1.process?.loop.ask(count) ?? 0) }
+            .reduce(0) { $0 + ($1.process?.loop.withNode(count) ?? 0) }
     }
 
     private func backlog(_ stepped: SteppedCluster) -> UInt64 {
@@ -62,7 +62,7 @@ import Testing
     func anyOrder(killsLeader: Bool) throws {
         let stepped = SteppedCluster(regions: 2, nodes: 3)
         stepped.send(.pauseReplication(to: [RegionID(1)]))
-        for node in 3..<6 { stepped.cluster.put(.pauseReplication(to: [RegionID(0)]), to: node) }
+        for node in 3..<6 { stepped.cluster.deliver(.pauseReplication(to: [RegionID(0)]), to: node) }
         for (value, name) in ["a", "b", "b", "lost", "c"].enumerated() { stepped.put(name, value) }
         stepped.put("lost", 9, at: 3)
         let ids = try stepped.pending().map(\.id)
@@ -78,7 +78,7 @@ import Testing
         #expect(stepped.value("b", at: 3) == 2)
         stepped.send(.pauseReplication(to: []))
         #expect(stepped.value("c", at: 3) == 4 && stepped.value("lost", at: 3) == 9)
-        #expect(self.total(stepped, in: 1) { $0.conflictsLed } == 1)
+        #expect(self.total(stepped, in: 1) { $0.conflictCount } == 1)
         let arrivals = self.total(stepped, in: 1) {
             $0.inboundLag(lastSeconds: 60, now: stepped.cluster.now).reduce(0) {
                 $0 + $1.histogram.count
@@ -100,7 +100,7 @@ import Testing
         #expect("\(error as Any)".contains("region-1 did not confirm"))
         stepped.cluster.healAll()
         stepped.cluster.insist(.table(.delete("music")), of: 0)
-        #expect(!stepped.cluster.ask(.table(.describe("music")), of: 0).isSuccess)
+        #expect(!stepped.cluster.send(.table(.describe("music")), of: 0).isSuccess)
         #expect(stepped.value("a", at: 1) == 1 && stepped.value("b", at: 1) == 1)
     }
 
@@ -189,11 +189,11 @@ import Testing
     {
         let stepped = SteppedCluster()
         var batches: [[Int?]] = []
-        stepped.cluster.takeCalls { [unowned cluster = stepped.cluster] call, node in
+        stepped.cluster.interceptFunctionCalls { [unowned cluster = stepped.cluster] call, node in
             if case .changes(let changes, _, _) = call.event {
                 batches.append(changes.map(\.current?.value))
             }
-            cluster.put(.answered(call.id, .done(failures: [], state: nil)), to: node)
+            cluster.deliver(.functionReturned(call.id, .done(failures: [], state: nil)), to: node)
         }
         let stream = try #require(StreamConsumer(cluster: stepped.cluster).list("music").first)
         stepped.cluster.insist(
@@ -224,7 +224,7 @@ import Testing
         ]
         for (number, (operation, node)) in (steps + steps + steps).enumerated() {
             let start = cluster.now
-            #expect(cluster.ask(operation, of: node).isSuccess)
+            #expect(cluster.send(operation, of: node).isSuccess)
             #expect(
                 cluster.now.since(start) < .milliseconds(nodes == 1 ? 30 : 90),
                 "step \(number)"

@@ -18,7 +18,7 @@ struct StreamConsumer {
     }
 
     /// The streams of a table's name, the youngest at the end.
-    func list(_ table: String) -> [ResourceName] {
+    func list(_ table: String) -> [DynamoResourceARN] {
         guard
             case .stream(.streams(let streams, _))? = self.ask(
                 DynamoAPI.Operation.table(
@@ -27,18 +27,18 @@ struct StreamConsumer {
             ).response
         else { return [] }
         return streams.map { stream in
-            ResourceName(
+            DynamoResourceARN(
                 arn: stream.label,
                 partition: "aws",
                 region: stream.region,
                 account: "000000000000",
                 table: stream.table,
-                rest: "stream/\(stream.label)"
+                subresource: "stream/\(stream.label)"
             )
         }
     }
 
-    func describe(_ stream: ResourceName) throws -> StreamDetails {
+    func describe(_ stream: DynamoResourceARN) throws -> StreamDetails {
         let outcome = self.ask(.describe(stream, after: nil, parent: nil, limit: 100))
         guard case .stream(.stream(let details))? = outcome.response else {
             throw ServiceError.validation("\(outcome)")
@@ -47,7 +47,7 @@ struct StreamConsumer {
     }
 
     func iterator(
-        _ stream: ResourceName,
+        _ stream: DynamoResourceARN,
         _ shard: ShardName,
         _ start: ShardIteratorStart = .trimHorizon
     ) throws -> ShardIterator {
@@ -74,7 +74,7 @@ struct StreamConsumer {
     }
 
     /// The values that the items of a closed stream got, in ascending order.
-    func values(_ stream: ResourceName) throws -> [Int] {
+    func values(_ stream: DynamoResourceARN) throws -> [Int] {
         try self.describe(stream).shards.flatMap { shard in
             try self.changes(from: try self.iterator(stream, shard.name)).compactMap(
                 \.current?.value

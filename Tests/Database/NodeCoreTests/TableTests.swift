@@ -30,15 +30,15 @@ import Testing
             let cluster = Cluster(self.plan(seed))
             cluster.run(for: .seconds(2))
             var outcome: Outcome?
-            cluster.ask(Requests.create("music"), of: Int(seed % 5)) { outcome = $0 }
+            cluster.send(Requests.create("music"), of: Int(seed % 5)) { outcome = $0 }
             let took = cluster.run(within: .milliseconds(200)) {
                 cluster.isActive("music", in: 0)
             }
             #expect(took != nil, "SEED=\(seed)")
             #expect(outcome?.table?.status == .creating)
-            let again = cluster.ask(Requests.create("music"), of: Int((seed + 1) % 5))
+            let again = cluster.send(Requests.create("music"), of: Int((seed + 1) % 5))
             #expect(again.error?.kind == .resourceInUse)
-            let table = cluster.ask(.table(.describe("music")), of: Int((seed + 2) % 5))
+            let table = cluster.send(.table(.describe("music")), of: Int((seed + 2) % 5))
             #expect(table.table?.status == .active)
             #expect(cluster.violations == [])
         }
@@ -67,11 +67,11 @@ import Testing
         update.indexUpdates = [.create(CatalogSamples.index(1))]
         cluster.insist(.table(.update(update)), of: 0)
         update.indexUpdates = [.delete("index-1")]
-        #expect(cluster.ask(.table(.update(update)), of: 0).error?.kind == .resourceInUse)
-        let table = { cluster.ask(.table(.describe("music")), of: 0).table }
+        #expect(cluster.send(.table(.update(update)), of: 0).error?.kind == .resourceInUse)
+        let table = { cluster.send(.table(.describe("music")), of: 0).table }
         for _ in 0..<50 where table()?.status != .active { cluster.run(for: .milliseconds(100)) }
         #expect(table()?.globals.map(\.status) == [.creating])
-        #expect(cluster.ask(.table(.update(update)), of: 0).isSuccess)
+        #expect(cluster.send(.table(.update(update)), of: 0).isSuccess)
         cluster.run(for: .seconds(5))
         #expect(table()?.status == .active && table()?.globals.isEmpty == true)
         #expect(cluster.violations == [])
@@ -80,12 +80,12 @@ import Testing
     @Test("many tables at once all become active") func createsManyTables() {
         let cluster = Cluster(self.plan(1))
         cluster.run(for: .seconds(2))
-        for number in 0..<20 { cluster.ask(Requests.create("t\(number)"), of: number % 5) { _ in } }
+        for number in 0..<20 { cluster.send(Requests.create("t\(number)"), of: number % 5) { _ in } }
         let took = cluster.run(within: .seconds(5)) {
             (0..<20).allSatisfy { cluster.isActive("t\($0)", in: 0) }
         }
         #expect(took != nil)
-        let page = cluster.ask(.table(.list(ListTablesRequest(limit: 100))), of: 4)
+        let page = cluster.send(.table(.list(ListTablesRequest(limit: 100))), of: 4)
         let names = (0..<20).map { "t\($0)" }.sorted()
         #expect(page.response == .tableNames(names, last: nil))
         #expect(cluster.violations == [])
@@ -99,7 +99,7 @@ import Testing
         for number in 0..<300 {
             var update = UpdateTableRequest(table: "music")
             update.isDeletionProtected = number % 2 == 0
-            cluster.ask(.table(.update(update)), of: number % 5) { changed += $0.isSuccess ? 1 : 0 }
+            cluster.send(.table(.update(update)), of: number % 5) { changed += $0.isSuccess ? 1 : 0 }
         }
         #expect(cluster.run(within: .seconds(3)) { changed == 300 } != nil, "\(changed)")
         // A change that another overtook would have been in the log once more.
@@ -113,26 +113,26 @@ import Testing
             for number in 0..<10 {
                 let name = "item-\(number)"
                 let at = { (offset: Int) in (number + offset) % 5 }
-                let put = cluster.ask(
+                let put = cluster.send(
                     Requests.put("music", Requests.item(name, value: 1)),
                     of: at(0)
                 )
                 #expect(put.isSuccess)
                 let get = Requests.get("music", Requests.key(name))
-                #expect(cluster.ask(get, of: at(1)).item?.value == 1)
-                let add = cluster.ask(Requests.add("music", Requests.key(name)), of: at(2))
+                #expect(cluster.send(get, of: at(1)).item?.value == 1)
+                let add = cluster.send(Requests.add("music", Requests.key(name)), of: at(2))
                 #expect(add.attributes?.value == 2)
-                #expect(cluster.ask(get, of: at(3)).item?.value == 2)
+                #expect(cluster.send(get, of: at(3)).item?.value == 2)
                 guard number % 2 == 0 else { continue }
-                let deleted = cluster.ask(Requests.delete("music", Requests.key(name)), of: at(4))
+                let deleted = cluster.send(Requests.delete("music", Requests.key(name)), of: at(4))
                 #expect(deleted.isSuccess)
-                #expect(cluster.ask(get, of: at(0)).item == nil)
+                #expect(cluster.send(get, of: at(0)).item == nil)
             }
             cluster.run(for: .milliseconds(300))
             // Replicas in step answer weak reads alike.
             for machine in 0..<5 {
                 let get = Requests.get("music", Requests.key("item-1"), isConsistent: false)
-                #expect(cluster.ask(get, of: machine).item?.value == 2, "SEED=\(seed)")
+                #expect(cluster.send(get, of: machine).item?.value == 2, "SEED=\(seed)")
             }
             #expect(cluster.violations == [])
         }
@@ -143,11 +143,11 @@ import Testing
         let cluster = Cluster(self.plan(3))
         cluster.run(for: .seconds(2))
         for machine in 0..<5 {
-            let outcome = cluster.ask(Requests.get("nothing", Requests.key("a")), of: machine)
+            let outcome = cluster.send(Requests.get("nothing", Requests.key("a")), of: machine)
             #expect(outcome.error == .requestedResourceNotFound)
         }
         #expect(
-            cluster.ask(.table(.describe("nothing")), of: 2).error == .tableNotFound("nothing")
+            cluster.send(.table(.describe("nothing")), of: 2).error == .tableNotFound("nothing")
         )
         #expect(cluster.violations == [])
     }
@@ -156,9 +156,9 @@ import Testing
         for seed in Seeds.first(4) {
             let cluster = Cluster.withTable("music", self.plan(seed))
             cluster.insist(Requests.put("music", Requests.item("a", value: 1)), of: 3)
-            #expect(cluster.ask(.table(.delete("music")), of: 4).table?.status == .deleting)
+            #expect(cluster.send(.table(.delete("music")), of: 4).table?.status == .deleting)
             for machine in 0..<5 {
-                let outcome = cluster.ask(Requests.get("music", Requests.key("a")), of: machine)
+                let outcome = cluster.send(Requests.get("music", Requests.key("a")), of: machine)
                 #expect(outcome.error == .requestedResourceNotFound, "SEED=\(seed)")
             }
             cluster.insist(Requests.create("music"), of: 1)
@@ -166,7 +166,7 @@ import Testing
                 cluster.run(within: .seconds(1)) { cluster.isActive("music", in: 0) } != nil
             )
             for machine in 0..<5 {
-                let outcome = cluster.ask(Requests.get("music", Requests.key("a")), of: machine)
+                let outcome = cluster.send(Requests.get("music", Requests.key("a")), of: machine)
                 #expect(outcome.isSuccess && outcome.item == nil)
             }
             #expect(cluster.violations == [])
@@ -174,7 +174,7 @@ import Testing
     }
 
     @Test("every write that waits is answered when its table is deleted under it")
-    func deletionAnswersWaiters() {
+    func deletionResponsesWaiters() {
         for seed in Seeds.first(5) {
             let cluster = Cluster.withTable("music", self.plan(seed))
             var answered = 0
@@ -186,11 +186,11 @@ import Testing
                     )
                     let operation =
                         number % 2 == 0 ? Requests.put("music", item) : .batchWriteItem(batch)
-                    cluster.ask(operation, of: number % 5) { _ in answered += 1 }
+                    cluster.send(operation, of: number % 5) { _ in answered += 1 }
                 }
             }
             cluster.after(.microseconds(900)) {
-                cluster.ask(.table(.delete("music")), of: 0) { _ in }
+                cluster.send(.table(.delete("music")), of: 0) { _ in }
             }
             cluster.run(for: .seconds(12))
             #expect(answered == 60, "SEED=\(seed)")
@@ -215,13 +215,13 @@ import Testing
                 tables: [BatchWriteTable(table: "films", writes: writes)]
             )
             guard
-                case .batchWriteItem(let answer)? =
-                    cluster.ask(.batchWriteItem(request), of: start % 5).response
+                case .batchWriteItem(let response)? =
+                    cluster.send(.batchWriteItem(request), of: start % 5).response
             else {
                 Issue.record("SEED=\(seed): a batch failed")
                 continue
             }
-            #expect(answer.unprocessed.isEmpty)
+            #expect(response.unprocessed.isEmpty)
         }
         return cluster
     }
@@ -238,14 +238,14 @@ import Testing
         request.segment = segment
         request.consistentRead = true
         for page in 0..<200 {
-            guard let answer = cluster.ask(.scan(request), of: page % 5).page else {
+            guard let response = cluster.send(.scan(request), of: page % 5).page else {
                 Issue.record("\(cluster.plan.name): a page failed")
                 return found
             }
-            found += (answer.items ?? []).compactMap(\.value)
-            request.exclusiveStartKey = answer.lastEvaluatedKey
-            if let limit { #expect(answer.scannedCount <= limit) }
-            guard answer.lastEvaluatedKey != nil else { return found }
+            found += (response.items ?? []).compactMap(\.value)
+            request.exclusiveStartKey = response.lastEvaluatedKey
+            if let limit { #expect(response.scannedCount <= limit) }
+            guard response.lastEvaluatedKey != nil else { return found }
         }
         Issue.record("the scan does not end")
         return found
@@ -297,7 +297,7 @@ import Testing
         }
         cluster.spread("films", to: 1..<2)
         #expect(cluster.status(of: "films", at: 1)?.partitions.count == plan.partitionsPerTable)
-        let agree = cluster.run(within: .seconds(5)) { cluster.agrees(on: "films", in: 0..<2) }
+        let agree = cluster.run(within: .seconds(5)) { cluster.hasConverged(on: "films", in: 0..<2) }
         #expect(agree != nil)
         #expect(cluster.violations == [])
     }
@@ -306,10 +306,10 @@ import Testing
         let cluster = self.filled(1)
         for name in 0..<12 {
             let expected = (0..<Self.count).filter { $0 % 12 == name }
-            let whole = cluster.ask(Requests.query("films", "p\(name)"), of: name % 5).page
+            let whole = cluster.send(Requests.query("films", "p\(name)"), of: name % 5).page
             #expect((whole?.items ?? []).compactMap(\.value) == expected)
             #expect(whole?.lastEvaluatedKey == nil)
-            let part = cluster.ask(Requests.query("films", "p\(name)", limit: 2), of: name % 5).page
+            let part = cluster.send(Requests.query("films", "p\(name)", limit: 2), of: name % 5).page
             #expect((part?.items ?? []).compactMap(\.value) == Array(expected.prefix(2)))
             #expect(part?.lastEvaluatedKey != nil)
         }
@@ -324,14 +324,14 @@ import Testing
             share.consistentRead = true
             let request = BatchGetItemRequest(tables: [share])
             guard
-                case .batchGetItem(let answer)? =
-                    cluster.ask(.batchGetItem(request), of: Int(seed % 5)).response
+                case .batchGetItem(let response)? =
+                    cluster.send(.batchGetItem(request), of: Int(seed % 5)).response
             else {
                 Issue.record("SEED=\(seed): the batch failed")
                 continue
             }
-            #expect(answer.unprocessed.isEmpty)
-            #expect(answer.results[0].items.compactMap(\.value) == Array(0..<Self.count))
+            #expect(response.unprocessed.isEmpty)
+            #expect(response.results[0].items.compactMap(\.value) == Array(0..<Self.count))
             #expect(cluster.violations == [])
         }
     }
@@ -346,13 +346,13 @@ import Testing
         let text = AttributeValue.string([UInt8](repeating: 1, count: 400_000))
         for key in keys { cluster.insist(Requests.put("films", key.setting([0x77], text)), of: 0) }
         let request = BatchGetItemRequest(tables: [BatchGetTable(table: "films", keys: keys)])
-        guard case .batchGetItem(let answer)? = cluster.ask(.batchGetItem(request), of: 0).response
+        guard case .batchGetItem(let response)? = cluster.send(.batchGetItem(request), of: 0).response
         else {
             Issue.record("the batch failed")
             return
         }
-        #expect(answer.results[0].items.count == 14)
-        #expect(answer.unprocessed.flatMap(\.keys) == Array(keys.suffix(2)))
+        #expect(response.results[0].items.count == 14)
+        #expect(response.unprocessed.flatMap(\.keys) == Array(keys.suffix(2)))
     }
 
     @Test("a transaction whose items are long as JSON is refused") func transactionText() throws {
@@ -362,8 +362,8 @@ import Testing
         for name in ["a", "b", "c"] {
             cluster.insist(Requests.put("music", Requests.key(name).setting([0x77], list)), of: 0)
         }
-        let answer = cluster.ask(TransactionTests.get(["a", "b", "c"]), of: 0)
-        #expect(answer.error?.message == "Payload in response is too large.")
+        let response = cluster.send(TransactionTests.get(["a", "b", "c"]), of: 0)
+        #expect(response.error?.message == "Payload in response is too large.")
     }
 
     @Test("a table of more than a page is scanned in pages of a megabyte") func bigPages() {

@@ -12,7 +12,7 @@ enum TransactionSamples {
         + Self.results.map { .workDone(call: 1, .transaction($0)) }
 
     private static let id = TransactionID(time: 1 << 60, number: .max)
-    private static let stamp = Stamp(time: 3, region: RegionID(0))
+    private static let timestamp = HybridTimestamp(time: 3, region: RegionID(0))
     private static let use = TokenUse(token: [1, 2], fingerprint: .max)
     private static let item = Requests.item("a", value: 1)
 
@@ -21,12 +21,12 @@ enum TransactionSamples {
             table: "music",
             action: .update(key: Self.item, Array("SET #n = :v".utf8))
         )
-        update.terms.condition = Array("#n <> :v".utf8)
-        update.terms.bindings.names = [NameBinding(placeholder: Array("#n".utf8), name: [0x61])]
-        update.terms.bindings.values = [
+        update.options.condition = Array("#n <> :v".utf8)
+        update.options.bindings.names = [NameBinding(placeholder: Array("#n".utf8), name: [0x61])]
+        update.options.bindings.values = [
             ValueBinding(placeholder: Array(":v".utf8), value: ["a", 1, true])
         ]
-        update.terms.returnsItemOnConditionFailure = true
+        update.options.returnsItemOnConditionFailure = true
         let writes = [
             ItemWrite(table: "music", action: .put(Self.item)), update,
             ItemWrite(table: "m", action: .delete(key: Self.item)),
@@ -57,7 +57,7 @@ enum TransactionSamples {
                 TransactionTag(Self.id, writes: 100),
                 home: MessageSamples.group,
                 token: Self.use,
-                isWhole: true,
+                isOnePhase: true,
                 table: TableID(9),
                 actions: Self.actions,
                 isCounted: true
@@ -67,27 +67,27 @@ enum TransactionSamples {
         .commit(
             Self.id,
             writes: 7,
-            CommitNote(others: [MessageSamples.group], token: nil, readUnits: [2, 400])
+            CommitDetails(others: [MessageSamples.group], token: nil, readUnits: [2, 400])
         ),
-        .cancel(Self.id), .settle([Self.id, Self.id]), .forget([]),
-        .carryOut(Self.decided),
-        .look(keys: [[UInt8](repeating: 7, count: 12)], tellsItems: true),
+        .cancel(Self.id), .resolve([Self.id, Self.id]), .deleteRecords([]),
+        .applyDecisions(Self.decided),
+        .read(keys: [[UInt8](repeating: 7, count: 12)], tellsItems: true),
         .claimToken(Self.use, Self.id), .releaseToken(Self.use, Self.id),
-        .noteToken(Self.use, Self.id),
-        .commit(Self.id, writes: nil, nil, decidedAt: Self.time), .carryOut(Self.dated),
+        .recordToken(Self.use, Self.id),
+        .commit(Self.id, writes: nil, nil, decidedAt: Self.time), .applyDecisions(Self.dated),
     ]
 
-    private static let answer: ActionAnswer = {
-        var answer = ActionAnswer()
-        answer.reason = CancellationReason(.conditionalCheckFailed, "no", item: Self.item)
-        answer.reason.note = VersionNote(previousStamp: Self.stamp, previousWrite: [1])
-        answer.refusesAll = true
-        answer.holder = Self.id
-        answer.cost = WriteCost(units: 3, collection: 9)
-        answer.collectionKey = Self.item
-        answer.readUnits = 4
-        answer.note = VersionNote(stamp: Self.stamp, write: [])
-        return answer
+    private static let response: TransactionActionResult = {
+        var response = TransactionActionResult()
+        response.reason = CancellationReason(.conditionalCheckFailed, "no", item: Self.item)
+        response.reason.version = ItemVersionInfo(previousTimestamp: Self.timestamp, previousWrite: [1])
+        response.rejectsRequest = true
+        response.holder = Self.id
+        response.cost = WriteCost(units: 3, collection: 9)
+        response.collectionKey = Self.item
+        response.readUnits = 4
+        response.note = ItemVersionInfo(timestamp: Self.timestamp, write: [])
+        return response
     }()
 
     private static let record = TokenRecord(
@@ -98,15 +98,15 @@ enum TransactionSamples {
     )
 
     private static let results: [TransactionResult] = [
-        .prepared([Self.answer, ActionAnswer()]), .refused([]), .tooLarge,
+        .prepared([Self.response, TransactionActionResult()]), .rejected([]), .tooLarge,
         .tokenUsed(Self.record, isRunning: false),
-        .committed([nil, Self.stamp]), .committed([]), .cancelled, .done,
-        .settled(Self.decided), .settled([]),
-        .committed([], at: Self.time), .settled(Self.dated),
+        .committed([nil, Self.timestamp]), .committed([]), .cancelled, .done,
+        .resolved(Self.decided), .resolved([]),
+        .committed([], at: Self.time), .resolved(Self.dated),
         .oversized,
-        .sights([
-            nil, ItemSight(image: [0], version: .stamped(Self.stamp)),
-            ItemSight(image: nil, version: .absent(lastRemoval: 8)),
+        .observations([
+            nil, TransactionalItemRead(image: [0], version: .timestamped(Self.timestamp)),
+            TransactionalItemRead(image: nil, version: .absent(lastRemoval: 8)),
         ]),
         .token(fingerprint: 1),
     ]

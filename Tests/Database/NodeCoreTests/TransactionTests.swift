@@ -41,11 +41,11 @@ import Testing
             action: .update(key: Requests.key(name), Array("ADD v :a".utf8)),
             condition: least.map { _ in Array("v >= :least".utf8) }
         )
-        action.terms.bindings.values = [
+        action.options.bindings.values = [
             .init(placeholder: Array(":a".utf8), value: .number(DecimalNumber(amount)))
         ]
         if let least {
-            action.terms.bindings.values?.append(
+            action.options.bindings.values?.append(
                 .init(placeholder: Array(":least".utf8), value: .number(DecimalNumber(least)))
             )
         }
@@ -86,10 +86,10 @@ import Testing
     func allOrNothing(partitions: Int) throws {
         let cluster = Self.cluster(1, partitions: partitions)
         let names = partitions == 1 ? ["a", "b", "c"] : try Self.names(cluster, 3)
-        let first = cluster.ask(Self.write(names.map { Self.put($0, 10, ifAbsent: true) }), of: 0)
+        let first = cluster.send(Self.write(names.map { Self.put($0, 10, ifAbsent: true) }), of: 0)
         #expect(first.isSuccess)
         #expect(self.values(names, cluster) == [10, 10, 10])
-        let again = cluster.ask(
+        let again = cluster.send(
             Self.write([
                 Self.put(names[0], 1, ifAbsent: true), Self.add(names[1], 1),
                 Self.check(names[2], "attribute_not_exists(p)"),
@@ -101,16 +101,16 @@ import Testing
             reasons.map(\.code) == [.conditionalCheckFailed, .none, .conditionalCheckFailed]
         )
         #expect(self.values(names, cluster) == [10, 10, 10])
-        let moved = cluster.ask(
+        let moved = cluster.send(
             Self.write([Self.add(names[0], -3, least: 3), Self.add(names[1], 3)]),
             of: 2
         )
         #expect(moved.isSuccess)
         #expect(self.values(names, cluster) == [7, 13, 10])
-        guard case .transactGetItems(let read)? = cluster.ask(Self.get(names), of: 1).response
+        guard case .transactGetItems(let read)? = cluster.send(Self.get(names), of: 1).response
         else { throw TestFailure() }
         #expect(read.items.map { $0?.value } == [7, 13, 10])
-        let twice = cluster.ask(
+        let twice = cluster.send(
             Self.write([Self.put(names[0], 1), Self.check(names[0], "attribute_exists(p)")]),
             of: 0
         )
@@ -128,7 +128,7 @@ import Testing
         for count in [1, 2] {
             let token = "token-\(count)"
             let adds = names.prefix(count).map { Self.add($0, 1) }
-            #expect(cluster.ask(Self.write(adds, token: token), of: 0).isSuccess)
+            #expect(cluster.send(Self.write(adds, token: token), of: 0).isSuccess)
             // Where others look for the token it is on record with the next tick.
             cluster.run(for: .milliseconds(50))
             // Whoever is asked, and whoever leads by then.
@@ -136,9 +136,9 @@ import Testing
             cluster.crash(leader)
             cluster.run(for: .seconds(1))
             let other = (leader + 1) % 3
-            #expect(cluster.ask(Self.write(adds, token: token), of: other).isSuccess)
+            #expect(cluster.send(Self.write(adds, token: token), of: other).isSuccess)
             for actions in [[Self.add(names[0], 2)], [Self.add(names[3], 1)]] {
-                let outcome = cluster.ask(Self.write(actions, token: token), of: other)
+                let outcome = cluster.send(Self.write(actions, token: token), of: other)
                 #expect(outcome.error?.kind == .idempotentParameterMismatch)
             }
             cluster.start(leader)
@@ -158,9 +158,9 @@ import Testing
                 let request = Self.write(adds, token: "twins-\(round)")
                 var outcomes: [Outcome] = []
                 let first = round % 3
-                cluster.ask(request, of: first) { outcomes.append($0) }
+                cluster.send(request, of: first) { outcomes.append($0) }
                 cluster.run(for: .microseconds(UInt64(50 * round)))
-                cluster.ask(request, of: (first + 1) % 3) { outcomes.append($0) }
+                cluster.send(request, of: (first + 1) % 3) { outcomes.append($0) }
                 _ = cluster.run(within: .seconds(10)) { outcomes.count == 2 }
                 let kinds = outcomes.map { $0.isSuccess ? "done" : "\($0.error?.kind as Any)" }
                 #expect(kinds == ["done", "done"], "SEED=\(seed) round \(round)")
@@ -178,9 +178,9 @@ import Testing
             [Self.put(names[0], 1), Self.check(names[1], "attribute_exists(p)")],
             token: "once"
         )
-        #expect(cluster.ask(request, of: 0).error?.kind == .transactionCancelled)
+        #expect(cluster.send(request, of: 0).error?.kind == .transactionCancelled)
         cluster.insist(Requests.put("music", Requests.item(names[1], value: 1)), of: 0)
-        #expect(cluster.ask(request, of: 1).isSuccess)
+        #expect(cluster.send(request, of: 1).isSuccess)
         #expect(self.values(names, cluster) == [1, 1])
     }
 
@@ -189,7 +189,7 @@ import Testing
     /// What the coordinator sends for a transaction.
     private static func isWork(_ message: Message) -> Bool {
         guard case .work(_, _, .transaction(let work)) = message else { return false }
-        if case .noteToken = work { return false }
+        if case .recordToken = work { return false }
         return true
     }
 
@@ -209,7 +209,7 @@ import Testing
                 if sent == step + 1 { cluster.after(.zero) { cluster.crash(coordinator) } }
                 return false
             }
-            let outcome = cluster.ask(Self.write(names.map { Self.put($0, 1) }), of: coordinator)
+            let outcome = cluster.send(Self.write(names.map { Self.put($0, 1) }), of: coordinator)
             cluster.filter = nil
             let other = (coordinator + 1) % 3
             // Marks are looked into after two seconds.
@@ -221,7 +221,7 @@ import Testing
             // Nothing is marked any more.
             for name in names {
                 let put = Requests.put("music", Requests.item(name, value: 2))
-                #expect(cluster.ask(put, of: other).isSuccess, "step \(step)")
+                #expect(cluster.send(put, of: other).isSuccess, "step \(step)")
             }
             #expect(cluster.violations == [])
         }
@@ -229,13 +229,13 @@ import Testing
     }
 
     /// What a write is refused with, once somebody can tell.
-    private func refusal(
+    private func rejection(
         of write: Operation,
         _ cluster: Cluster,
         _ machine: Int
     ) -> ServiceError.Kind? {
         for _ in 0..<20 {
-            let outcome = cluster.ask(write, of: machine)
+            let outcome = cluster.send(write, of: machine)
             guard outcome.error?.kind == .internalServer else { return outcome.error?.kind }
             cluster.run(for: .milliseconds(10))
         }
@@ -256,21 +256,21 @@ import Testing
             }
             var outcome: Outcome?
             let request = Self.write(names.map { Self.put($0, 1) }, token: "t")
-            cluster.ask(request, of: coordinator) { outcome = $0 }
+            cluster.send(request, of: coordinator) { outcome = $0 }
             cluster.run(for: .milliseconds(20))
             let put = Requests.put("music", Requests.item(names[1], value: 5))
-            let isHeld = cluster.ask(put, of: coordinator).error?.kind == .transactionConflict
+            let isHeld = cluster.send(put, of: coordinator).error?.kind == .transactionConflict
             cluster.crash(leader)
             cluster.run(for: .milliseconds(900))
             if isHeld {
-                #expect(self.refusal(of: put, cluster, coordinator) == .transactionConflict)
+                #expect(self.rejection(of: put, cluster, coordinator) == .transactionConflict)
             }
             cluster.filter = nil
             _ = cluster.run(within: .seconds(20)) { outcome != nil }
             cluster.run(for: .seconds(6))
             let values = self.values(names, cluster, of: coordinator)
             #expect(Set(values).count == 1, "SEED=\(seed) \(values)")
-            #expect(cluster.ask(request, of: coordinator).isSuccess, "SEED=\(seed)")
+            #expect(cluster.send(request, of: coordinator).isSuccess, "SEED=\(seed)")
             #expect(self.values(names, cluster, of: coordinator) == [1, 1])
             #expect(cluster.violations == [])
         }
@@ -300,7 +300,7 @@ import Testing
         }
         let request = Self.write([Self.put(names[0], 1), Self.put(names[other], 1)])
         var outcome: Outcome?
-        cluster.ask(request, of: coordinator) { outcome = $0 }
+        cluster.send(request, of: coordinator) { outcome = $0 }
         cluster.run(for: .seconds(4))
         #expect(outcome == nil)
         isLate = true
@@ -321,12 +321,12 @@ import Testing
         let other = try #require((1..<4).first { leaders[$0] != home })
         cluster.filter = { message, _, _ in
             switch message {
-            case .work(_, _, .transaction(.commit)), .work(_, _, .transaction(.settle)): false
+            case .work(_, _, .transaction(.commit)), .work(_, _, .transaction(.resolve)): false
             default: true
             }
         }
         let request = Self.write([Self.put(names[0], 1), Self.put(names[other], 1)])
-        cluster.ask(request, of: leaders[other]) { _ in }
+        cluster.send(request, of: leaders[other]) { _ in }
         cluster.run(for: .seconds(1))
         #expect(self.held(cluster) == [], "who is young may still be decided about")
         cluster.run(for: .seconds(3))
@@ -340,7 +340,7 @@ import Testing
         #expect(cluster.violations == [])
     }
 
-    private func held(_ cluster: Cluster) -> [TransactionReport.Held] {
+    private func held(_ cluster: Cluster) -> [TransactionReport.StuckIntents] {
         cluster.machines.compactMap(\.process).flatMap {
             $0.loop.node.transactionReport(now: cluster.now).held
         }
@@ -354,7 +354,7 @@ import Testing
             let item = Requests.item(name, value: 0, padding: 390 << 10)
             cluster.insist(Requests.put("music", item), of: 0)
         }
-        #expect(cluster.ask(Self.write(names.map { Self.add($0, 1) }), of: 0).isSuccess)
+        #expect(cluster.send(Self.write(names.map { Self.add($0, 1) }), of: 0).isSuccess)
         #expect(self.values(names, cluster) == names.map { _ in 1 })
         #expect(cluster.violations == [])
     }
@@ -369,16 +369,16 @@ import Testing
         var outcome: Outcome?
         var looks = 0
         cluster.filter = { message, from, _ in
-            guard case .workDone(_, .transaction(.sights)) = message, from == leader else {
+            guard case .workDone(_, .transaction(.observations)) = message, from == leader else {
                 return true
             }
             looks += 1
             return true
         }
         // The second look at the other partition takes its time.
-        cluster.ask(Self.get([names[1], names[0]]), of: coordinator) { outcome = $0 }
+        cluster.send(Self.get([names[1], names[0]]), of: coordinator) { outcome = $0 }
         _ = cluster.run(within: .seconds(1), every: .microseconds(20)) { looks == 1 }
-        cluster.delay(coordinator, leader, .milliseconds(50))
+        cluster.setLatency(from: coordinator, to: leader, .milliseconds(50))
         cluster.insist(Requests.put("music", Requests.item(names[1], value: 1)), of: leader)
         cluster.insist(Requests.delete("music", Requests.key(names[1])), of: leader)
         _ = cluster.run(within: .seconds(5)) { outcome != nil }

@@ -9,14 +9,14 @@ import Testing
 /// Batches of a trigger, without a cluster: what is called with what, and when.
 @Suite("Triggers") struct TriggerTests {
     private static let second: UInt64 = 1_000_000_000
-    private static let done = FunctionAnswer.done(failures: [], state: nil)
+    private static let done = FunctionResponse.done(failures: [], state: nil)
 
     private func change(_ sequence: UInt64, second: UInt64 = 100) -> StreamedChange {
         StreamedChange(
             .modify,
             region: "us-east-1",
             sequence: sequence,
-            stamp: Stamp(time: sequence, region: RegionID(0)),
+            timestamp: HybridTimestamp(time: sequence, region: RegionID(0)),
             at: WallTime(nanoseconds: second * Self.second),
             .keysOnly,
             key: Item(["pk": "a"]),
@@ -42,24 +42,24 @@ import Testing
     private func calling(_ settings: TriggerSettings, changes: UInt64) -> TriggerLane {
         var lane = TriggerLane()
         for sequence in 1...changes { lane.append(self.change(sequence), now: self.at(1)) }
-        lane.fill(settings, nil, now: self.at(1), wall: self.wall(100))
-        #expect(lane.due(now: self.at(1)) != nil)
-        lane.called(1, now: self.at(1))
+        lane.makeBatch(settings, nil, now: self.at(1), wall: self.wall(100))
+        #expect(lane.dueBatch(now: self.at(1)) != nil)
+        lane.markInvoked(1, now: self.at(1))
         return lane
     }
 
     private func due(_ lane: TriggerLane, _ seconds: UInt64 = 60) -> [UInt64]? {
-        lane.due(now: self.at(seconds))?.changes.map(\.sequence)
+        lane.dueBatch(now: self.at(seconds))?.changes.map(\.sequence)
     }
 
     @Test("one batch is under way at a time, and the next begins behind it") func order() {
         var settings = TriggerSettings()
         settings.batchSize = 2
         var lane = self.calling(settings, changes: 3)
-        lane.fill(settings, nil, now: self.at(2), wall: self.wall(100))
+        lane.makeBatch(settings, nil, now: self.at(2), wall: self.wall(100))
         #expect(self.due(lane) == nil)
-        #expect(lane.take(Self.done, settings, now: self.at(2)) == nil)
-        lane.fill(settings, nil, now: self.at(2), wall: self.wall(100))
+        #expect(lane.handleResponse(Self.done, settings, now: self.at(2)) == nil)
+        lane.makeBatch(settings, nil, now: self.at(2), wall: self.wall(100))
         #expect(self.due(lane) == [3])
     }
 
@@ -68,9 +68,9 @@ import Testing
         settings.batchWindow = 5
         var lane = TriggerLane()
         lane.append(self.change(1), now: self.at(1))
-        lane.fill(settings, nil, now: self.at(5), wall: self.wall(100))
+        lane.makeBatch(settings, nil, now: self.at(5), wall: self.wall(100))
         #expect(self.due(lane) == nil)
-        lane.fill(settings, nil, now: self.at(6), wall: self.wall(100))
+        lane.makeBatch(settings, nil, now: self.at(6), wall: self.wall(100))
         #expect(self.due(lane) == [1])
     }
 
@@ -78,11 +78,11 @@ import Testing
         var settings = TriggerSettings()
         settings.retriesMax = 1
         var lane = self.calling(settings, changes: 2)
-        #expect(lane.take(.failed("no"), settings, now: self.at(2)) == nil)
-        #expect(lane.due(now: self.at(2)) == nil)
+        #expect(lane.handleResponse(.failed("no"), settings, now: self.at(2)) == nil)
+        #expect(lane.dueBatch(now: self.at(2)) == nil)
         #expect(self.due(lane) == [1, 2])
-        lane.called(2, now: self.at(3))
-        let lost = lane.take(.failed("no"), settings, now: self.at(3))
+        lane.markInvoked(2, now: self.at(3))
+        let lost = lane.handleResponse(.failed("no"), settings, now: self.at(3))
         #expect(lost?.changes.count == 2)
         #expect(lost?.calls == 2)
         #expect(lane.isEmpty)
@@ -93,10 +93,10 @@ import Testing
         settings.bisects = true
         settings.retriesMax = 0
         var lane = self.calling(settings, changes: 3)
-        #expect(lane.take(.failed("no"), settings, now: self.at(2)) == nil)
+        #expect(lane.handleResponse(.failed("no"), settings, now: self.at(2)) == nil)
         #expect(self.due(lane) == [1])
-        lane.called(2, now: self.at(3))
-        #expect(lane.take(.failed("no"), settings, now: self.at(3))?.changes.count == 1)
+        lane.markInvoked(2, now: self.at(3))
+        #expect(lane.handleResponse(.failed("no"), settings, now: self.at(3))?.changes.count == 1)
         #expect(self.due(lane) == [2, 3])
     }
 
@@ -110,15 +110,15 @@ import Testing
         var settings = TriggerSettings()
         settings.reportsFailures = true
         var lane = self.calling(settings, changes: 4)
-        let answer = FunctionAnswer.done(failures: named, state: nil)
-        #expect(lane.take(answer, settings, now: self.at(2)) == nil)
+        let response = FunctionResponse.done(failures: named, state: nil)
+        #expect(lane.handleResponse(response, settings, now: self.at(2)) == nil)
         #expect(self.due(lane) == left)
     }
 
     @Test("names count only for functions that are to give them") func unexpectedFailures() {
         let settings = TriggerSettings()
         var lane = self.calling(settings, changes: 4)
-        #expect(lane.take(.done(failures: [2], state: nil), settings, now: self.at(2)) == nil)
+        #expect(lane.handleResponse(.done(failures: [2], state: nil), settings, now: self.at(2)) == nil)
         #expect(lane.isEmpty)
     }
 
@@ -128,8 +128,8 @@ import Testing
         var lane = TriggerLane()
         lane.append(self.change(1, second: 100), now: self.at(1))
         lane.append(self.change(2, second: 150), now: self.at(1))
-        lane.fill(settings, nil, now: self.at(1), wall: self.wall(170))
-        let old = lane.takeOverdue(settings, wall: self.wall(170))
+        lane.makeBatch(settings, nil, now: self.at(1), wall: self.wall(170))
+        let old = lane.removeExpired(settings, wall: self.wall(170))
         #expect(old?.changes.map(\.sequence) == [1])
         #expect(self.due(lane) == [2])
     }
@@ -140,27 +140,27 @@ import Testing
         var lane = TriggerLane()
         lane.append(self.change(1, second: 101), now: self.at(1))
         lane.append(self.change(2, second: 112), now: self.at(1))
-        lane.fill(settings, nil, now: self.at(1), wall: self.wall(113))
+        lane.makeBatch(settings, nil, now: self.at(1), wall: self.wall(113))
         #expect(self.due(lane) == [1])
         let open = TriggerWindow(start: 100, end: 110, state: Array("{}".utf8))
-        lane.called(1, now: self.at(1))
-        #expect(lane.take(Self.done, settings, now: self.at(1)) == nil)
-        lane.fill(settings, open, now: self.at(1), wall: self.wall(113))
-        let last = lane.due(now: self.at(1))
+        lane.markInvoked(1, now: self.at(1))
+        #expect(lane.handleResponse(Self.done, settings, now: self.at(1)) == nil)
+        lane.makeBatch(settings, open, now: self.at(1), wall: self.wall(113))
+        let last = lane.dueBatch(now: self.at(1))
         #expect(last?.changes.isEmpty == true)
         #expect(last?.window?.isOver == true)
     }
 
     @Test("an answer to a former reader's call is none to this one's") func formerCall() {
         var reader = self.reader
-        reader.take(self.change(7), now: self.at(1))
-        reader.fill(now: self.at(1), wall: self.wall(100))
-        reader.called(0, 5, now: self.at(1))
-        #expect(reader.take(Self.done, of: 4, now: self.at(2)).lost == [])
+        reader.enqueue(self.change(7), now: self.at(1))
+        reader.makeBatches(now: self.at(1), wall: self.wall(100))
+        reader.markInvoked(lane: 0, call: 5, now: self.at(1))
+        #expect(reader.handleResponse(Self.done, of: 4, now: self.at(2)).failureReports == [])
         #expect(reader.first?.sequence == 7)
-        #expect(reader.take(Self.done, of: 5, now: self.at(2)).lost == [])
+        #expect(reader.handleResponse(Self.done, of: 5, now: self.at(2)).failureReports == [])
         #expect(reader.first == nil)
-        #expect(reader.account.taken == 1)
+        #expect(reader.counters.processed == 1)
     }
 
     @Test("a reader's place is behind what its function has taken") func place() {
@@ -177,8 +177,8 @@ import Testing
             at: StreamPosition(number: 0),
             state: []
         )
-        reader.take(self.change(7), now: self.at(1))
-        #expect(reader.place(now: self.at(2), catalog: 1)?.position.number == 7)
+        reader.enqueue(self.change(7), now: self.at(1))
+        #expect(reader.dueCheckpoint(now: self.at(2), catalog: 1)?.position.number == 7)
         #expect(reader.first?.sequence == 7)
     }
 }

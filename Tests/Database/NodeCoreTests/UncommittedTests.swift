@@ -34,7 +34,7 @@ import Testing
     }
 
     @Test("a refusal waits for the write that it rests on", arguments: Witness.allCases)
-    func refusal(_ witness: Witness) throws {
+    func rejection(_ witness: Witness) throws {
         let cluster = Self.cluster()
         let key = Requests.key("a", 1)
         let large = Requests.item("a", 1, value: 5, padding: 600)
@@ -52,9 +52,9 @@ import Testing
         cluster.run(for: .seconds(1))
         // Its lease lasts a little longer.
         cluster.isolate(leader)
-        cluster.ask(Requests.put("music", lost), of: leader) { _ in }
+        cluster.send(Requests.put("music", lost), of: leader) { _ in }
         cluster.run(for: .milliseconds(1))
-        let outcome = cluster.ask(asked, of: leader)
+        let outcome = cluster.send(asked, of: leader)
         #expect(outcome.error?.kind == .internalServer, "\(outcome)")
         cluster.healAll()
         cluster.insist(asked, of: leader)
@@ -62,9 +62,9 @@ import Testing
         cluster.insist(Requests.delete("music", Requests.key("a", 2)), of: leader)
         cluster.run(for: .seconds(1))
         let next = try #require(cluster.leader(of: "music", partition: 0))
-        cluster.ask(Requests.put("music", lost), of: next) { _ in }
-        let refusal = try #require(cluster.ask(asked, of: next).error)
-        #expect(refusal.kind != .internalServer)
+        cluster.send(Requests.put("music", lost), of: next) { _ in }
+        let rejection = try #require(cluster.send(asked, of: next).error)
+        #expect(rejection.kind != .internalServer)
         #expect(cluster.violations == [])
     }
 }

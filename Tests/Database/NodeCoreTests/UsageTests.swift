@@ -89,11 +89,11 @@ extension FrequentKeys {
         for kind in ServiceError.Kind.allCases {
             let error = ServiceError(kind, "why")
             let body = ResponseEncoder.encode(error)
-            own.count(get, .failure(error), took: 1)
+            own.count(get, .failure(error), latency: 1)
             relayed.count(
                 get,
                 .relayed(status: UInt16(kind.status), fields: [], body: body),
-                took: 1
+                latency: 1
             )
         }
         for ledger in [own, relayed] {
@@ -119,9 +119,9 @@ extension FrequentKeys {
             CancellationReason(.transactionConflict), CancellationReason(.throttlingError)
         )
         var ledger = RequestLedger()
-        ledger.count(write, .success(.done, nil), took: 5)
-        ledger.count(write, .failure(.transactionCancelled([held, .none, held])), took: 5)
-        ledger.count(write, .failure(.transactionCancelled([.none, refused, .none])), took: 5)
+        ledger.count(write, .success(.done, nil), latency: 5)
+        ledger.count(write, .failure(.transactionCancelled([held, .none, held])), latency: 5)
+        ledger.count(write, .failure(.transactionCancelled([.none, refused, .none])), latency: 5)
         #expect(ledger.rows.map(\.table) == ["one", "two"])
         #expect(ledger.rows.map(\.latencies.sum) == [5, 5])
         #expect(ledger.rows.map(\.conflicts) == [2, 0])

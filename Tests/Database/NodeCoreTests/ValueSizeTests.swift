@@ -12,7 +12,7 @@ import Testing
         #expect(MemoryLayout<Effect>.size <= 33)
         #expect(MemoryLayout<Message>.size <= 17)
         #expect(MemoryLayout<Origin>.size <= 9)
-        #expect(MemoryLayout<Answer>.size <= 16)
+        #expect(MemoryLayout<OperationOutcome>.size <= 16)
         #expect(MemoryLayout<GetItemResponse>.size <= 16)
         #expect(MemoryLayout<ItemChangedResponse>.size <= 32)
     }

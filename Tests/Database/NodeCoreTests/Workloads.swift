@@ -62,7 +62,7 @@ final class CounterClients {
         let operation =
             least > 0
             ? Requests.add(self.table, key, least: least) : Requests.add(self.table, key)
-        self.cluster.ask(operation, of: self.target()) { outcome in
+        self.cluster.send(operation, of: self.target()) { outcome in
             if outcome.isSuccess {
                 self.acknowledged += 1
                 self.acknowledgedAt = self.cluster.now
@@ -80,7 +80,7 @@ final class CounterClients {
         guard self.isRunning else { return }
         let least = max(self.acknowledged, self.seen)
         let operation = Requests.get(self.table, Requests.key(self.name))
-        self.cluster.ask(operation, of: self.target()) { outcome in
+        self.cluster.send(operation, of: self.target()) { outcome in
             if case .getItem? = outcome.response {
                 self.reads += 1
                 self.saw(outcome.item?.value ?? 0, least: least, "a strong read")
@@ -148,9 +148,9 @@ final class DeletingClients {
         self.made += 1
         let name = "short-lived-\(self.made)"
         let item = Requests.item(name, value: 1)
-        self.cluster.ask(Requests.put(self.table, item), of: self.target()) { outcome in
+        self.cluster.send(Requests.put(self.table, item), of: self.target()) { outcome in
             guard outcome.isSuccess else { return self.again() }
-            self.cluster.ask(
+            self.cluster.send(
                 Requests.delete(self.table, Requests.key(name)),
                 of: self.target()
             ) { outcome in

@@ -11,10 +11,10 @@ import Testing
 final class Leader {
     static let schema = KeySchema(partitionKey: KeyAttribute(name: [0x70], type: .string))
 
-    let vault: MemoryVault
+    let vault: MemoryBackupStore
     let store = MemoryStore()
     var partition: Partition
-    var clocks = Clocks(HybridClock(mode: .hybrid, region: RegionID(0), exactZero: 0))
+    var clocks = Clocks(HybridClock(mode: .hybrid, region: RegionID(0), unskewedOrigin: 0))
     /// The vault has the log up to this entry.
     var stored: UInt64 = 0
     private(set) var file: ArchiveFile?
@@ -23,7 +23,7 @@ final class Leader {
     private var log: [[UInt8]] = []
 
     /// Unless it is an heir it is archived from the time 1 on.
-    init(_ vault: MemoryVault, id: UInt64 = 1, range: KeyRange = .whole, isHeir: Bool = false)
+    init(_ vault: MemoryBackupStore, id: UInt64 = 1, range: KeyRange = .whole, isChild: Bool = false)
         throws
     {
         self.vault = vault
@@ -32,10 +32,10 @@ final class Leader {
             descriptor: .init(id: TableID(1), name: "music", schema: Self.schema, isGlobal: false),
             range: range,
             region: RegionID(0),
-            isHeir: isHeir
+            isChild: isChild
         )
         self.partition.becameLeader()
-        guard !isHeir else { return }
+        guard !isChild else { return }
         try self.run(self.partition.proposal(.switched(7, catalog: 1, at: .at(1))))
         self.stored = self.partition.appliedIndex
     }
@@ -53,7 +53,7 @@ final class Leader {
     func run(_ proposal: Proposal) throws {
         let payload = self.partition.payload(of: proposal, self.clocks)
         self.log.append(payload)
-        self.partition.proposed(proposal, at: UInt64(self.log.count))
+        self.partition.didPropose(proposal, at: UInt64(self.log.count))
         try self.partition.apply(payload, at: UInt64(self.log.count), self.store)
         self.partition.persistMeta(into: self.store)
         try self.store.commit()
@@ -90,7 +90,7 @@ final class Leader {
     private func writeBlock() throws {
         var block = ArchiveBlock(of: self.partition, after: self.stored, watermark: self.watermark)
         for index in Int(self.stored)..<self.log.count {
-            try block.take(self.log[index], at: UInt64(index + 1))
+            try block.append(self.log[index], at: UInt64(index + 1))
         }
         let file = self.file ?? ArchiveFile(self.partition.id, after: self.stored, term: self.term)
         self.vault.files[file, default: []] += block.encoded
@@ -103,23 +103,23 @@ final class Leader {
         for leader in leaders {
             stores["n\(leader.partition.id.number)"] = leader.store.checkpoint()
         }
-        let copy = try TableCopy(
-            (leaders[0].vault.kept.keys.max() ?? 0) + 1,
+        let copy = try TableBaseSnapshot(
+            (leaders[0].vault.snapshots.keys.max() ?? 0) + 1,
             of: leaders.map(\.partition.id),
             Self.schema,
             archive: 7,
             in: stores.map { ($0.key, $0.value) }
         )
-        leaders[0].vault.keep(try #require(copy), stores)
+        leaders[0].vault.addSnapshot(try #require(copy), stores)
     }
 
     // MARK: Heirs
 
     /// Closes, and gives heirs all that it has.
-    func bequeath(to heirs: [Leader]) throws {
-        try self.run(self.partition.proposal(.began(heirs[0].partition.id, catalog: 2)))
+    func bequeath(to children: [Leader]) throws {
+        try self.run(self.partition.proposal(.began(children[0].partition.id, catalog: 2)))
         let start = self.partition.appliedIndex
-        let items = try self.partition.copy(
+        let items = try self.partition.nextCopyChunk(
             from: .init(),
             bytesMax: .max,
             recordsMax: .max,
@@ -127,15 +127,15 @@ final class Leader {
         )
         try self.run(try #require(self.partition.closingProposal(cursor: start, self.clocks)))
         try self.writeBlock()
-        var collector = BequestCollector(self.partition.id, after: start, bytesMax: .max)
-        try collector.take(self.log[Int(start)], at: start + 1)
-        for heir in heirs {
-            for bequest in [items.bequest, self.partition.bequest(of: collector)] {
-                let share = bequest.share(of: heir.partition.range)
-                let decided = try heir.partition.evaluate(share, heir.store)
-                if case .proposal(let proposal) = decided { try heir.run(proposal) }
+        var collector = TransferCollector(self.partition.id, after: start, bytesMax: .max)
+        try collector.collect(self.log[Int(start)], at: start + 1)
+        for child in children {
+            for transferBatch in [items.transferBatch, self.partition.transferBatch(from: collector)] {
+                let share = transferBatch.restricted(to: child.partition.range)
+                let decided = try child.partition.evaluate(share, child.store)
+                if case .proposal(let proposal) = decided { try child.run(proposal) }
             }
-            heir.stored = heir.partition.archiving.cursor
+            child.stored = child.partition.archiving.cursor
         }
     }
 }
@@ -144,16 +144,16 @@ extension WallTime {
     static func at(_ time: UInt64) -> WallTime { WallTime(nanoseconds: time) }
 }
 
-extension MemoryVault {
+extension MemoryBackupStore {
     var window: ClosedRange<UInt64>? {
         get throws {
-            try Timeline(self).window.map { $0.lowerBound.nanoseconds...$0.upperBound.nanoseconds }
+            try RestoreTimeline(self).window.map { $0.lowerBound.nanoseconds...$0.upperBound.nanoseconds }
         }
     }
 
     /// The values of the items at a time, by their names.
     func values(at time: UInt64, sliceBytes: Int = .max) throws(ArchiveError) -> [String: Int] {
-        var table = try Timeline(self).table(at: .at(time))
+        var table = try RestoreTimeline(self).table(at: .at(time))
         table.sliceBytes = sliceBytes
         var values: [String: Int] = [:]
         for part in 0..<table.parts {

@@ -6,7 +6,7 @@ import Primitives
 import Testing
 
 @Suite("A table at any moment") struct TimelineTests {
-    private let vault = MemoryVault()
+    private let vault = MemoryBackupStore()
 
     /// Copied at 10; blocks reach 25 and 45.
     private func leader() throws -> Leader {
@@ -54,9 +54,9 @@ import Testing
         try leader.write("b", 4, at: 52)
         try leader.reach(60)
         var told: [UInt64: [Int?]] = [:]
-        let table = try Timeline(self.vault).table(at: .at(60), since: .at(20))
+        let table = try RestoreTimeline(self.vault).table(at: .at(60), since: .at(20))
         try table.changes(since: .at(20), part: 0) { change in
-            told[change.moment.nanoseconds] = [change.former?.value, change.current?.value]
+            told[change.time.nanoseconds] = [change.former?.value, change.current?.value]
             return true
         }
         #expect(told == [30: [1, nil], 52: [2, 4]])
@@ -95,14 +95,14 @@ import Testing
         _ = try self.leader()
         func expectDamaged() {
             let error = #expect(throws: ArchiveError.self) { try self.vault.values(at: 20) }
-            if case .damaged? = error { return }
+            if case .corrupt? = error { return }
             Issue.record("\(String(describing: error))")
         }
-        let copy = try #require(self.vault.kept[1])
+        let copy = try #require(self.vault.snapshots[1])
         for place in copy.manifest.indices {
-            self.vault.kept[1]?.manifest[place] ^= 0x10
+            self.vault.snapshots[1]?.manifest[place] ^= 0x10
             expectDamaged()
-            self.vault.kept[1] = copy
+            self.vault.snapshots[1] = copy
         }
         let store = try #require(copy.stores["n1"])
         let key = PartitionKeys.item(PartitionID(1), try Leader.request("a", 1).key)
@@ -121,7 +121,7 @@ import Testing
         leader.beginFile(after: 2)
         try leader.write("a", 5, at: 50)
         try leader.reach(55)
-        #expect(try Timeline(self.vault).table(at: .at(55)).totals().items == 2)
+        #expect(try RestoreTimeline(self.vault).table(at: .at(55)).totals().items == 2)
         self.vault.files[file]?.removeLast(20)
         self.vault.files[file]?[80] ^= 1
         #expect(try self.vault.window == 10...55)
@@ -131,13 +131,13 @@ import Testing
 
     @Test("a gap ends the window, and the next copy begins another") func gap() throws {
         let leader = try self.leader()
-        let retention = Retention(keptFor: 1_000, bytesMax: .max)
-        #expect(try !Timeline(self.vault).wantsCopy(retention, now: .at(60)))
+        let retention = ArchiveRetention(keptFor: 1_000, bytesMax: .max)
+        #expect(try !RestoreTimeline(self.vault).needsSnapshot(retention, now: .at(60)))
         try leader.write("lost", 1, at: 50)
         leader.beginFile(after: leader.partition.appliedIndex)
         try leader.reach(60)
         #expect(try self.vault.window == 10...45)
-        #expect(try Timeline(self.vault).wantsCopy(retention, now: .at(60)))
+        #expect(try RestoreTimeline(self.vault).needsSnapshot(retention, now: .at(60)))
         try Leader.copy([leader])
         try leader.reach(70)
         #expect(try self.vault.window == 60...70)
@@ -160,7 +160,7 @@ import Testing
         try Leader.copy([parent])
         try write(20, [parent])
         let halves = try zip(2..., KeyRange.splitEvenly(2)).map {
-            try Leader(self.vault, id: $0, range: $1, isHeir: true)
+            try Leader(self.vault, id: $0, range: $1, isChild: true)
         }
         try parent.bequeath(to: halves)
         try write(30, halves)
@@ -168,14 +168,14 @@ import Testing
         #expect(try self.vault.window == nil, "the other heir has told nothing yet")
         try halves[1].reach(33)
         #expect(try self.vault.window == 10...33)
-        let whole = try Leader(self.vault, id: 4, isHeir: true)
+        let whole = try Leader(self.vault, id: 4, isChild: true)
         for half in halves { try half.bequeath(to: [whole]) }
         try write(40, [whole])
         try whole.reach(45)
         return whole
     }
 
-    @Test("logs go on in those of heirs, through a split and a merge") func heirs() throws {
+    @Test("logs go on in those of heirs, through a split and a merge") func children() throws {
         _ = try self.lineage()
         #expect(try self.vault.window == 10...45)
         for time in [10, 19, 20, 29, 30, 39, 40, 45] {
@@ -189,18 +189,18 @@ import Testing
         let whole = try self.lineage()
         try Leader.copy([whole])
         let closed = try #require(whole.file)
-        let retention = Retention(keptFor: 100, bytesMax: .max)
-        let timeline = try Timeline(self.vault)
-        #expect(timeline.expendableFiles == [])
-        #expect([144, 145].map { timeline.expiredCopies(retention, now: .at($0)) } == [0, 1])
-        #expect([95, 96].map { timeline.wantsCopy(retention, now: .at($0)) } == [false, true])
-        self.vault.kept[1] = nil
+        let retention = ArchiveRetention(keptFor: 100, bytesMax: .max)
+        let timeline = try RestoreTimeline(self.vault)
+        #expect(timeline.obsoleteFiles == [])
+        #expect([144, 145].map { timeline.expiredSnapshotCount(retention, now: .at($0)) } == [0, 1])
+        #expect([95, 96].map { timeline.needsSnapshot(retention, now: .at($0)) } == [false, true])
+        self.vault.snapshots[1] = nil
         // The heir's file may still grow.
-        #expect(try Timeline(self.vault).expendableFiles.map(\.partition.number) == [1, 2, 3])
+        #expect(try RestoreTimeline(self.vault).obsoleteFiles.map(\.partition.number) == [1, 2, 3])
         whole.beginFile()
         try whole.write("k0", nil, at: 50)
         try whole.reach(55)
-        let expendable = try Timeline(self.vault).expendableFiles
+        let expendable = try RestoreTimeline(self.vault).obsoleteFiles
         #expect(expendable.count == 4 && expendable.last == closed)
         for file in expendable { self.vault.files[file] = nil }
         #expect(try self.vault.window == 45...55)
@@ -215,19 +215,19 @@ import Testing
     )
     func transaction(sleep: UInt64) throws {
         let leader = try self.leader()
-        let tag = TransactionTag(TransactionID(time: 1, kind: 1, chance: 1), writes: 1)
+        let tag = TransactionTag(TransactionID(time: 1, requestHash: 1, nonce: 1), writes: 1)
         let share = TransactionShare(
             tag,
             home: PartitionID(9),
             token: nil,
-            isWhole: false,
+            isSinglePartition: false,
             actions: [try Leader.request("c", 1)]
         )
         leader.clocks.now = Instant(nanoseconds: 50)
         let prepared = try leader.partition.evaluate(share, &leader.clocks, leader.store)
         if case .proposals(let proposals, _) = prepared { try proposals.forEach(leader.run) }
         // The machine sleeps, which only wall clocks count.
-        if sleep > 0 { leader.clocks.hybrid.setExact(zero: sleep, now: Instant(nanoseconds: 65)) }
+        if sleep > 0 { leader.clocks.hybrid.setUnskewedOrigin(sleep, now: Instant(nanoseconds: 65)) }
         try leader.reach(70)
         #expect(try #require(try self.vault.window).upperBound < 50)
         let committed = try leader.partition.evaluate(

@@ -66,9 +66,9 @@ import Testing
         do throws(StatementError) {
             statement = try Statement(parsing: text, parameters: given)
         } catch {
-            if let place = error.place {
+            if let place = error.span {
                 #expect(place.lowerBound >= 0 && place.upperBound <= text.count)
-                _ = TextPlace(place, in: text)
+                _ = StatementSourceLocation(place, in: text)
             }
             return false
         }

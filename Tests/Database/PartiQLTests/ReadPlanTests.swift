@@ -50,11 +50,11 @@ import Testing
         }
     }
 
-    private static func expression(_ clause: Clause) throws -> ConditionExpression {
+    private static func expression(_ clause: TranslatedClause) throws -> ConditionExpression {
         var names = try Substitutions(
             names: clause.namePlaceholders.map { (key: $0.placeholder, name: $0.name) },
             values: clause.valuePlaceholders.map { (key: $0.placeholder, value: $0.value) },
-            isOfStatement: true
+            isPartiQL: true
         )
         return try ConditionExpression(parsing: clause.text, &names)
     }
@@ -125,7 +125,7 @@ import Testing
                 continue
             }
             let plan = try ReadPlan(selection, keys: Self.schema, isIndex: false)
-            #expect(plan.item(keys: Self.schema)?.key(Self.schema) == key)
+            #expect(plan.singleItemBranch(keys: Self.schema)?.key(Self.schema) == key)
             #expect(selection.list == nil && selection.source.index == nil)
             #expect(selection.source.table == point.table)
         }

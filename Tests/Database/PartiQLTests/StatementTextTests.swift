@@ -8,7 +8,7 @@ import Testing
         var pieces: [String] = []
         var offset = 0
         while let start = StatementText.start(in: bytes, from: offset) {
-            let piece = StatementText.piece(of: bytes, from: start)
+            let piece = StatementText.extent(of: bytes, from: start)
             let quote = piece.openQuote.map { String(Unicode.Scalar($0)) } ?? ""
             pieces.append(
                 String(decoding: bytes[piece.range], as: UTF8.self)

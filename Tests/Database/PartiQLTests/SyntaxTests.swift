@@ -40,14 +40,14 @@ import Testing
         let text = Array(mistake.text.utf8)
         let error = try #require(throws: StatementError.self) { try Statement(parsing: text) }
         #expect(error.message.contains(mistake.detail), "\(error.message)")
-        #expect(error.place.map { String(decoding: text[$0], as: UTF8.self) } == mistake.fault)
+        #expect(error.span.map { String(decoding: text[$0], as: UTF8.self) } == mistake.fault)
     }
 
     @Test("places count characters, and every kind of line") func places() {
         let text = Array("é\r\nab\rüb c\n'é'".utf8)
-        let place = TextPlace(11..<12, in: text)
+        let place = StatementSourceLocation(11..<12, in: text)
         #expect((place.line, place.column, place.length) == (3, 4, 1))
-        let last = TextPlace(13..<17, in: text)
+        let last = StatementSourceLocation(13..<17, in: text)
         #expect((last.line, last.column, last.length) == (4, 1, 3))
     }
 

@@ -16,7 +16,7 @@ struct ApplyRecordTests {
     static func recording(_ region: UInt8, mode: HybridClock.Mode = .hybrid) -> Rig {
         var rig = Rig(region: region, mode: mode)
         rig.partition.recordApplies(
-            founders: PartitionID(3)...PartitionID(3),
+            initialPartitions: PartitionID(3)...PartitionID(3),
             isHybrid: mode == .hybrid
         )
         return rig
@@ -28,15 +28,15 @@ struct ApplyRecordTests {
         for write in ["w1", "w2"] { _ = try rig.evaluate(Self.put(write)) }
         _ = try rig.evaluate(Rig.delete("a", 1))
         try rig.settle()
-        let records = rig.partition.takeApplied()
+        let records = rig.partition.takeApplyRecords()
         #expect(records.map(\.index) == [1, 2, 3])
         #expect(records.map(\.write) == [Array("w1".utf8), Array("w2".utf8), nil])
         #expect(records.map(\.isDelete) == [false, false, true])
         #expect(records.map(\.decision) == [.applied, .applied, .applied])
-        #expect(records.map(\.against) == [nil, records[0].stamp, records[1].stamp])
-        #expect(records.allSatisfy { $0.founder == PartitionID(3) && $0.table == "music" })
+        #expect(records.map(\.previousTimestamp) == [nil, records[0].timestamp, records[1].timestamp])
+        #expect(records.allSatisfy { $0.initialPartition == PartitionID(3) && $0.table == "music" })
         #expect(records[0].key == Rig.key("a", 1).bytes)
-        #expect(rig.partition.takeApplied().isEmpty)
+        #expect(rig.partition.takeApplyRecords().isEmpty)
     }
 
     @Test("another region's change is applied or refused, against what is stored")
@@ -49,18 +49,18 @@ struct ApplyRecordTests {
         try rig.run(Self.put("new"))
         _ = try rig.receive(batch)
         try rig.settle()
-        let records = rig.partition.takeApplied()
+        let records = rig.partition.takeApplyRecords()
         #expect(records.map(\.decision) == [.applied, .older])
         #expect(records[1].write == Array("old".utf8))
-        #expect(records[1].stamp.region == RegionID(1))
-        #expect(records[1].against == records[0].stamp)
+        #expect(records[1].timestamp.region == RegionID(1))
+        #expect(records[1].previousTimestamp == records[0].timestamp)
     }
 
     @Test("a partition that is not told to keeps no records")
     func off() throws {
         var rig = Rig()
         try rig.run(Self.put("w1"))
-        #expect(rig.partition.takeApplied().isEmpty)
+        #expect(rig.partition.takeApplyRecords().isEmpty)
     }
 
     @Test("a write that loses to a greater wall stamp is on record as refused")
@@ -71,9 +71,9 @@ struct ApplyRecordTests {
         try source.run(Self.put("ahead"))
         _ = try rig.receive(try #require(try source.batch(after: ReplicationCursor())))
         try rig.run(Self.put("lost"))
-        let records = rig.partition.takeApplied()
+        let records = rig.partition.takeApplyRecords()
         #expect(records.map(\.decision) == [.applied, .older])
         #expect(records[1].write == Array("lost".utf8))
-        #expect(records[1].against == records[0].stamp)
+        #expect(records[1].previousTimestamp == records[0].timestamp)
     }
 }

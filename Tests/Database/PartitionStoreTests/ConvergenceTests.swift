@@ -9,15 +9,15 @@ private struct Sea {
     /// What really happened, told by no vector.
     struct Write {
         var key: ItemKey
-        var stamp: Stamp
+        var timestamp: HybridTimestamp
         /// The stamps of all versions in the write's past.
-        var past: Set<Stamp>
+        var past: Set<HybridTimestamp>
         var image: Item?
     }
 
     var random: SplitMix64
     var rigs: [Rig]
-    var writes: [Stamp: Write] = [:]
+    var writes: [HybridTimestamp: Write] = [:]
     /// Acknowledged writes that lost to a version they had seen, by their value.
     var lostCount = 0
     /// How far each pair's receiver has acknowledged.
@@ -44,23 +44,23 @@ private struct Sea {
         let request = isDelete ? Rig.delete(name, sort) : Rig.put(name, sort, value)
         switch try self.rigs[region].evaluate(request) {
         case .proposal(_, let outcome):
-            guard let stamp = outcome.stamp, !outcome.isLost else {
-                #expect(outcome.stamp != nil)
+            guard let timestamp = outcome.timestamp, !outcome.isLost else {
+                #expect(outcome.timestamp != nil)
                 self.lostCount += 1
                 return
             }
             let past = before.map { self.writes[$0]!.past.union([$0]) } ?? []
-            self.writes[stamp] = Write(key: key, stamp: stamp, past: past, image: outcome.new)
-            self.held[region][key] = stamp
+            self.writes[timestamp] = Write(key: key, timestamp: timestamp, past: past, image: outcome.new)
+            self.held[region][key] = timestamp
         case .unchanged: break
-        case .conditionFailed, .impossible: Issue.record("nothing can be refused")
+        case .conditionFailed, .rejected: Issue.record("nothing can be refused")
         }
     }
 
     /// Each region's version of a key, as last-writer-wins by the book has it.
-    var held: [[ItemKey: Stamp]] = .init(repeating: [:], count: 3)
+    var held: [[ItemKey: HybridTimestamp]] = .init(repeating: [:], count: 3)
 
-    func latest(_ key: ItemKey, _ region: Int) -> Stamp? { self.held[region][key] }
+    func latest(_ key: ItemKey, _ region: Int) -> HybridTimestamp? { self.held[region][key] }
 
     mutating func ship() throws {
         let (from, to) = (Int(self.random.below(3)), Int(self.random.below(3)))
@@ -97,7 +97,7 @@ private struct Sea {
             for change in batch.changes {
                 let key = ItemKey(trusted: change.key)
                 let mine = self.held[to][key] ?? .zero
-                if change.version.stamp > mine { self.held[to][key] = change.version.stamp }
+                if change.version.timestamp > mine { self.held[to][key] = change.version.timestamp }
             }
             self.cursors[from][to] = cursor
         case .duplicate: break
@@ -134,9 +134,9 @@ private struct Sea {
     }
 
     /// Whether a write lies in another's past; a region's later write stands for its earlier ones.
-    func isSeen(_ stamp: Stamp, by other: Stamp) -> Bool {
+    func isSeen(_ timestamp: HybridTimestamp, by other: HybridTimestamp) -> Bool {
         let past = self.writes[other]!.past.union([other])
-        return past.contains { $0.region == stamp.region && $0.time >= stamp.time }
+        return past.contains { $0.region == timestamp.region && $0.time >= timestamp.time }
     }
 }
 
@@ -166,15 +166,15 @@ struct ConvergenceTests {
         }
         for key in Set(sea.writes.values.map(\.key)) {
             let winner = try #require(
-                sea.writes.values.filter { $0.key == key }.max { $0.stamp < $1.stamp }
+                sea.writes.values.filter { $0.key == key }.max { $0.timestamp < $1.timestamp }
             )
-            #expect(first[key]?.stamp == winner.stamp && first[key]?.item == winner.image)
+            #expect(first[key]?.timestamp == winner.timestamp && first[key]?.item == winner.image)
         }
         try self.checkLedger(sea, mode, seed)
     }
 
     private func checkLedger(_ sea: Sea, _ mode: HybridClock.Mode, _ seed: UInt64) throws {
-        var losers: Set<Stamp> = []
+        var losers: Set<HybridTimestamp> = []
         var inversions = 0
         for rig in sea.rigs {
             for record in try rig.conflicts() {
@@ -188,17 +188,17 @@ struct ConvergenceTests {
                 #expect(!sea.isSeen(record.winner, by: record.loser), "seed \(seed)")
                 #expect(record.key == sea.writes[record.loser]?.key.bytes)
                 let image = sea.writes[record.loser]?.image?.bytes
-                #expect(record.loserImage == ConflictRecord.kept(image))
+                #expect(record.loserImage == ConflictRecord.retainedImage(image))
             }
         }
         #expect(inversions == sea.lostCount, "seed \(seed)")
         if mode == .hybrid { #expect(inversions == 0) }
         // Whoever was seen by nobody lost for good, except the winner.
         for write in sea.writes.values {
-            let rivals = sea.writes.values.filter { $0.key == write.key && $0.stamp != write.stamp }
-            let isSeen = rivals.contains { sea.isSeen(write.stamp, by: $0.stamp) }
-            let isWinner = rivals.allSatisfy { $0.stamp < write.stamp }
-            if !isSeen, !isWinner { #expect(losers.contains(write.stamp), "seed \(seed)") }
+            let rivals = sea.writes.values.filter { $0.key == write.key && $0.timestamp != write.timestamp }
+            let isSeen = rivals.contains { sea.isSeen(write.timestamp, by: $0.timestamp) }
+            let isWinner = rivals.allSatisfy { $0.timestamp < write.timestamp }
+            if !isSeen, !isWinner { #expect(losers.contains(write.timestamp), "seed \(seed)") }
         }
     }
 

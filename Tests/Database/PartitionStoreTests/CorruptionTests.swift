@@ -54,11 +54,11 @@ struct CorruptionTests {
 
     @Test("a record survives; its cut header is corrupt")
     func records() throws {
-        let vector = VersionVector(Stamp(time: 7, region: RegionID(1)))
-            .replaced(by: Stamp(time: 9, region: RegionID(2)))
+        let vector = VersionVector(HybridTimestamp(time: 7, region: RegionID(1)))
+            .replaced(by: HybridTimestamp(time: 9, region: RegionID(2)))
         let key = Rig.key("a", 1)
         let item = Rig.item("a", 1, 1)
-        for version in [vector, VersionVector(vector.stamp)] {
+        for version in [vector, VersionVector(vector.timestamp)] {
             for image in [item.bytes, nil] {
                 let size = image == nil ? 0 : item.size
                 let record = ItemRecord(key: key, version: version, image: image, size: size)
@@ -80,20 +80,20 @@ struct CorruptionTests {
         let key = Rig.key("a", 1)
         let place = PartitionKeys.item(PartitionID(1), key)
         let item = Rig.item("a", 1, 1)
-        let version = VersionVector(Stamp(time: 7, region: RegionID(1)))
-            .replaced(by: Stamp(time: 9, region: RegionID(2)))
+        let version = VersionVector(HybridTimestamp(time: 7, region: RegionID(1)))
+            .replaced(by: HybridTimestamp(time: 9, region: RegionID(2)))
         for image in [item.bytes, nil] {
             let size = image == nil ? 0 : item.size
             let record = ItemRecord(key: key, version: version, image: image, size: size)
             rig.store.put(.item, place, record.bytes)
             try rig.store.commit()
-            let page = try rig.partition.page(RangeRead(tokens: 0...Token.max), rig.store)
+            let page = try rig.partition.readPage(RangeRead(tokens: 0...Token.max), rig.store)
             #expect(page.items == (image == nil ? [] : [item]) && page.scannedBytes == size)
             for end in 0..<record.bytes.count - (image?.count ?? 0) {
                 rig.store.put(.item, place, Array(record.bytes[..<end]))
                 try rig.store.commit()
                 #expect(throws: StoreError.self) {
-                    try rig.partition.page(RangeRead(tokens: 0...Token.max), rig.store)
+                    try rig.partition.readPage(RangeRead(tokens: 0...Token.max), rig.store)
                 }
             }
         }

@@ -56,11 +56,11 @@ struct DigestTests {
 
     @Test("key, stamp and image all move the hash")
     func hash() {
-        let stamp = Stamp(time: 5, region: RegionID(1))
-        let base = ItemRecord.hash([1, 2], stamp, [3])
-        #expect(base != ItemRecord.hash([1, 3], stamp, [3]))
-        #expect(base != ItemRecord.hash([1, 2], stamp, [4]))
-        #expect(base != ItemRecord.hash([1, 2], Stamp(time: 6, region: RegionID(1)), [3]))
-        #expect(base != ItemRecord.hash([1, 2], Stamp(time: 5, region: RegionID(2)), [3]))
+        let timestamp = HybridTimestamp(time: 5, region: RegionID(1))
+        let base = ItemRecord.hash([1, 2], timestamp, [3])
+        #expect(base != ItemRecord.hash([1, 3], timestamp, [3]))
+        #expect(base != ItemRecord.hash([1, 2], timestamp, [4]))
+        #expect(base != ItemRecord.hash([1, 2], HybridTimestamp(time: 6, region: RegionID(1)), [3]))
+        #expect(base != ItemRecord.hash([1, 2], HybridTimestamp(time: 5, region: RegionID(2)), [3]))
     }
 }

@@ -31,7 +31,7 @@ import Testing
         rig.append(rig.partition.proposal(starting: TableID(7), Self.index, isAdded: true))
         try write(2)
         rig.append(rig.partition.proposal(movingIndex: TableID(7), to: 5))
-        let stream = Partition.WantedStream(StreamID(WallTime(nanoseconds: 9)), [.old, .new])
+        let stream = Partition.DesiredStream(StreamID(WallTime(nanoseconds: 9)), [.old, .new])
         let begun = rig.partition.streamProposal(
             stream,
             catalog: 1,
@@ -44,7 +44,7 @@ import Testing
         try rig.settle()
         try write(3)
         rig.append(rig.partition.proposal(droppingIndex: TableID(7)))
-        rig.append(rig.partition.proposal(forgetting: 4 as UInt64))
+        rig.append(rig.partition.proposal(removingReader: 4 as UInt64))
         let place = OutboundCursor(to: RegionID(1), since: .zero, ReplicationCursor())
         rig.append(rig.partition.proposal(recording: place))
         rig.wall = 4 << 32
@@ -54,7 +54,7 @@ import Testing
                 tag,
                 home: PartitionID(60),
                 token: nil,
-                isWhole: isWhole,
+                isSinglePartition: isWhole,
                 actions: [Rig.put("t", number, 1), Rig.put("u", number, 1)]
             )
             let decided = try rig.partition.evaluate(share, &rig.clocks, rig.store)
@@ -69,7 +69,7 @@ import Testing
     /// Space, key and value of all that is stored.
     private func records(_ rig: Rig) throws -> [[UInt8]] {
         var records: [[UInt8]] = []
-        for space in Space.allCases {
+        for space in StoreSpace.allCases {
             try rig.store.scan(space, from: [], to: [0xFF], reverse: false) { key, value in
                 records.append([space.rawValue] + key + value)
                 return true
@@ -110,12 +110,12 @@ import Testing
         var block = ArchiveBlock(of: partition, after: 0, watermark: WallTime(nanoseconds: 0))
         for (index, entry) in zip((1 as UInt64)..., entries) {
             try partition.apply(entry, at: index, rig.store)
-            try block.take(entry, at: index)
+            try block.append(entry, at: index)
         }
         partition.persistMeta(into: rig.store)
         try rig.store.commit(turn: 1)
         var copied = ByteWriter()
-        try #require(try CopiedPartition(partition.id, in: rig.store)).encode(into: &copied)
+        try #require(try CheckpointedPartition(partition.id, in: rig.store)).encode(into: &copied)
         let samples = entries + [block.encoded, copied.bytes]
         #expect(try GoldenBytes("archive").differences(samples, from: Formats.backups) == [])
     }
@@ -126,7 +126,7 @@ import Testing
         let commands: [SharedLogCommand] = [
             .opened(id: 1 << 60, catalog: 3), .voted(term: 2, RegionID(1)),
             .appended(from: 1, entries, latest: 1 << 50),
-            .passed(applied: 2, base: .init(index: 1, term: 2)), .ended(at: 3),
+            .advanced(applied: 2, base: .init(index: 1, term: 2)), .ended(at: 3),
         ]
         for command in commands { rig.append(rig.partition.proposal(command)) }
         try rig.settle()
@@ -134,7 +134,7 @@ import Testing
         let samples = try rig.log + [closed.payload] + self.records(rig)
         let golden = GoldenBytes("shared-log")
         #expect(try golden.differences(samples, from: Formats.strongTables) == [])
-        let named = SharedLogCommand.named(survivor: RegionID(2), at: 3)
+        let named = SharedLogCommand.survivorChosen(survivor: RegionID(2), at: 3)
         rig.append(rig.partition.proposal(named))
         try rig.settle()
         let later = try rig.log + self.records(rig)
@@ -143,10 +143,10 @@ import Testing
 
     @Test("what is of a later format is called so, and not corrupt") func later() throws {
         var rig = Rig()
-        #expect(throws: StoreError.later("a log entry of kind 200")) {
+        #expect(throws: StoreError.newerFormat("a log entry of kind 200")) {
             try rig.partition.apply([200, 1, 2], at: 1, rig.store)
         }
-        #expect(throws: StoreError.later("an item record with the flags 128")) {
+        #expect(throws: StoreError.newerFormat("an item record with the flags 128")) {
             try ItemRecord([128] + [UInt8](repeating: 0, count: 30))
         }
     }

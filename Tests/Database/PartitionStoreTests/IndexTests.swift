@@ -98,7 +98,7 @@ private struct IndexRig {
 
     mutating func append(_ proposal: Proposal) {
         self.log.append(proposal.payload)
-        self.table.proposed(proposal, at: UInt64(self.log.count))
+        self.table.didPropose(proposal, at: UInt64(self.log.count))
     }
 
     mutating func write(_ key: ItemKey, _ item: Item?) throws {
@@ -126,12 +126,12 @@ private struct IndexRig {
 
     /// Takes a batch in, as the leader of the index's partition does.
     @discardableResult
-    mutating func deliver(_ batch: IndexBatch) throws -> BatchEvaluated {
+    mutating func deliver(_ batch: IndexBatch) throws -> BatchEvaluation {
         let decided = try self.index.evaluate(batch, self.indexStore)
         if case .proposal(let proposal) = decided {
             self.indexLog.append(proposal.payload)
             let at = UInt64(self.indexLog.count)
-            self.index.proposed(proposal, at: at)
+            self.index.didPropose(proposal, at: at)
             try self.index.apply(proposal.payload, at: at, self.indexStore)
             self.index.persistMeta(into: self.indexStore)
             try self.indexStore.commit()
@@ -148,7 +148,7 @@ private struct IndexRig {
             after: start,
             bytesMax: .max
         )
-        for at in start..<end { try collector.take(self.log[Int(at)], at: at + 1) }
+        for at in start..<end { try collector.collect(self.log[Int(at)], at: at + 1) }
         return IndexBatch(
             source: self.table.id,
             extent: .changes(upTo: collector.read),
@@ -291,7 +291,7 @@ private struct IndexRig {
         read.itemsMax = 4
         var found: [Int] = []
         while true {
-            let page = try rig.table.page(read, rig.store)
+            let page = try rig.table.readPage(read, rig.store)
             for item in page.items {
                 guard case .number(let sk)? = item[Array("sk".utf8)]?.unpacked() else { continue }
                 found.append(sk.int ?? -1)
@@ -332,7 +332,7 @@ private struct IndexRig {
         }
     }
 
-    @Test("an item that an index cannot take is refused") func refusals() throws {
+    @Test("an item that an index cannot take is refused") func rejections() throws {
         var rig = IndexRig(collectionBytesMax: 200)
         let wrong = IndexRig.item("p", 1, g: .number(DecimalNumber(1)))
         #expect(throws: WriteError.self) { try rig.put(wrong) }
@@ -357,7 +357,7 @@ private struct IndexRig {
         for (sk, second) in seconds.enumerated() { try rig.put(IndexRig.item("p", sk, n: second)) }
         try rig.put(IndexRig.item("p", 9, g: .string(Array("\(now - 1)".utf8))))
         try rig.settle()
-        let expiry = Expiry(attribute: Array("n".utf8), now: now, grace: 60)
+        let expiry = ExpiryRule(attribute: Array("n".utf8), now: now, grace: 60)
         let found = try rig.table.expiredKeys(expiry, after: nil, rig.store)
         #expect(found.keys == [IndexRig.key("p", 0), IndexRig.key("p", 1)])
         #expect(found.next == nil)
@@ -373,7 +373,7 @@ private struct IndexRig {
             )
             if let deletion {
                 proposals += 1
-                #expect(deletion.item != nil && deletion.stamp > .zero)
+                #expect(deletion.item != nil && deletion.timestamp > .zero)
                 rig.append(deletion.proposal)
             }
         }

@@ -8,13 +8,13 @@ struct OverlayTests {
     @Test("a condition sees the proposed write; its failure waits for that write")
     func seesProposed() throws {
         var rig = Rig()
-        let stamp = try rig.evaluate(Rig.put("a", 1, 1)).outcome?.stamp
-        #expect(stamp != nil)
+        let timestamp = try rig.evaluate(Rig.put("a", 1, 1)).outcome?.timestamp
+        #expect(timestamp != nil)
         var second = Rig.put("a", 1, 2)
         second.condition = try Rig.condition("attribute_not_exists(p)")
         let failed = try rig.evaluate(second)
         let item = Rig.item("a", 1, 1)
-        #expect(failed == .conditionFailed(item: item, stamp: stamp, dependsOn: 1))
+        #expect(failed == .conditionFailed(item: item, timestamp: timestamp, dependsOn: 1))
         #expect(
             try rig.partition.get(Rig.key("a", 1), rig.store) == nil,
             "reads see what is applied"
@@ -94,11 +94,11 @@ struct OverlayTests {
         try rig.run(Rig.put("a", 1, 1))
         _ = try rig.evaluate(Rig.put("a", 2, 1))
         try rig.apply()
-        #expect(rig.partition.appliedIndex == 2 && rig.partition.settled.index == 1)
-        #expect(rig.partition.settled.totals.changes == 1)
+        #expect(rig.partition.appliedIndex == 2 && rig.partition.storeCursor.index == 1)
+        #expect(rig.partition.storeCursor.totals.changes == 1)
         try rig.restart()
-        #expect(rig.partition.settled.index == 1, "the second was applied again, not committed")
+        #expect(rig.partition.storeCursor.index == 1, "the second was applied again, not committed")
         try rig.commitTurn()
-        #expect(rig.partition.settled.index == 2 && rig.partition.settled.totals.changes == 2)
+        #expect(rig.partition.storeCursor.index == 2 && rig.partition.storeCursor.totals.changes == 2)
     }
 }

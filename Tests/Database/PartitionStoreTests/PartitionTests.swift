@@ -90,7 +90,7 @@ struct PartitionTests {
                 case .unchanged(_, let index):
                     #expect(holds && item == nil && model.items[key] == nil)
                     #expect(index.map { $0 > rig.partition.appliedIndex } ?? true)
-                case .impossible(let error, _): Issue.record("\(error)")
+                case .rejected(let error, _): Issue.record("\(error)")
                 case .conditionFailed(let shown, _, let index):
                     #expect(!holds && shown == model.items[key], "seed \(seed) step \(step)")
                     #expect(index.map { $0 > rig.partition.appliedIndex } ?? true)
@@ -110,7 +110,7 @@ struct PartitionTests {
         for (key, item) in items {
             #expect(try rig.partition.get(key, rig.store) == item, "seed \(seed)")
         }
-        let page = try rig.partition.page(RangeRead(tokens: 0...Token.max), rig.store)
+        let page = try rig.partition.readPage(RangeRead(tokens: 0...Token.max), rig.store)
         #expect(page.end == .exhausted && page.scannedCount == items.count)
         #expect(page.items == items.keys.sorted().compactMap { items[$0] })
         if !rig.partition.descriptor.isGlobal {
@@ -157,9 +157,9 @@ struct PartitionTests {
         #expect(rig.partition.tombstoneProposal == nil)
         try rig.apply()
         // Until the turn is committed, the store may show an item that the same turn removed.
-        #expect(rig.partition.keepsTombstones && !rig.partition.showsTombstones)
+        #expect(rig.partition.keepsTombstones && !rig.partition.keepsTombstonesCommitted)
         try rig.settle()
-        #expect(rig.partition.showsTombstones)
+        #expect(rig.partition.keepsTombstonesCommitted)
         // The next leader has not heard of the region.
         for _ in 0..<2 { try rig.restart() }
         try rig.run(Rig.delete("b", 1))

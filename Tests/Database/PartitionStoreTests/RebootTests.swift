@@ -18,22 +18,22 @@ import Testing
     @Test("do not wait for their time to come again") func delay() throws {
         let rig = try Self.source()
         for (now, isHeld) in [(Self.before, true), (Self.after, false)] {
-            let pace = ChangeCollector.Pace(ReplicationDelay(delay: .seconds(1)), way: 1, now: now)
+            let pace = ChangeCollector.DelayPolicy(ReplicationDelay(delay: .seconds(1)), link: 1, now: now)
             var collector = ChangeCollector(after: ReplicationCursor(), bytesMax: .max, pace: pace)
-            try collector.take(rig.log[0], at: 1)
+            try collector.collect(rig.log[0], at: 1)
             #expect(collector.isEmpty == isHeld)
         }
     }
 
     @Test("have no lag of zero, when their time comes again") func lag() {
         var meter = LagMeter()
-        meter.applied(committedAt: Self.before, appliedAt: Self.after)
+        meter.record(committedAt: Self.before, appliedAt: Self.after)
         #expect(meter.summary(lastSeconds: 60, now: Self.before).count == 0)
     }
 
     @Test("blame no clock for a conflict") func lead() throws {
         var rig = Rig(region: 1)
-        rig.clocks.hybrid = HybridClock(mode: .hybrid, region: RegionID(1), exactZero: 0)
+        rig.clocks.hybrid = HybridClock(mode: .hybrid, region: RegionID(1), unskewedOrigin: 0)
         rig.clocks.now = Self.after
         try rig.run(Rig.put("a", 1, 2))
         _ = try rig.receive(try #require(try Self.source().batch(after: ReplicationCursor())))

@@ -38,7 +38,7 @@ struct RemoteTests {
     func cutting() throws {
         var rig = try Self.source()
         let cursor = ReplicationCursor(index: 3, totals: rig.partition.totals)
-        let joined = Stamp(time: 7, region: RegionID(1))
+        let joined = HybridTimestamp(time: 7, region: RegionID(1))
         let record = OutboundCursor(to: RegionID(0), since: joined, cursor)
         rig.append(rig.partition.proposal(recording: record))
         try rig.settle()
@@ -164,7 +164,7 @@ struct RemoteTests {
         #expect(try target.partition.get(Rig.key("a", 1), target.store) == nil)
         #expect(target.partition.tombstoneCount == 1 && target.partition.itemCount == 1)
         let conflict = try #require(try target.conflicts().first)
-        #expect(conflict.loser == source.clockStamp(of: Rig.key("a", 1)))
+        #expect(conflict.loser == source.clockTimestamp(of: Rig.key("a", 1)))
         #expect(conflict.relation == .concurrent && conflict.table == "music")
     }
 
@@ -173,7 +173,7 @@ struct RemoteTests {
         let exact: UInt64 = 5_000_000
         func rig(_ region: UInt8, now: UInt64, lead: Int64) -> Rig {
             var rig = Rig(region: region, id: 50 + UInt64(region), mode: .wall)
-            rig.clocks.hybrid = HybridClock(mode: .wall, region: RegionID(region), exactZero: exact)
+            rig.clocks.hybrid = HybridClock(mode: .wall, region: RegionID(region), unskewedOrigin: exact)
             rig.clocks.now = Instant(nanoseconds: now)
             rig.wall = UInt64(Int64(exact + now) + lead)
             return rig
@@ -191,7 +191,7 @@ struct RemoteTests {
         #expect(conflicts.map(\.winnerLead) == [7_000, nil])
         #expect(conflicts.map(\.loserLead) == [nil, -39], "the second stamp of one instant")
         #expect(conflicts.map(\.decidedAtWall.nanoseconds) == [exact + 300, exact + 300])
-        let images = [1, 2, 3].map { ConflictRecord.kept(Rig.item("a", 1, $0).bytes) }
+        let images = [1, 2, 3].map { ConflictRecord.retainedImage(Rig.item("a", 1, $0).bytes) }
         #expect(conflicts.map(\.winnerImage) == [images[0], images[0]])
         #expect(conflicts.map(\.loserImage) == [images[1], images[2]])
     }
@@ -214,7 +214,7 @@ struct RemoteTests {
         _ = try hybrid.receive(try #require(try source.batch(after: Self.start)))
         try hybrid.settle()
         #expect(try hybrid.run(Rig.put("a", 1, 2)).outcome?.isLost == false)
-        #expect(hybrid.partition.ledger == LedgerCounts())
+        #expect(hybrid.partition.ledger == ConflictCounts())
     }
 
     @Test("wall stamps: of a clock that is right again only what it stamped while ahead wins on")
@@ -236,12 +236,12 @@ struct RemoteTests {
     @Test("wall stamps: a clock that shows a time again stamps no item with it twice")
     func timeAgain() throws {
         var rig = Rig(region: 0, id: 60, mode: .wall)
-        let first = try #require(try rig.run(Rig.put("a", 1, 1)).outcome?.stamp)
+        let first = try #require(try rig.run(Rig.put("a", 1, 1)).outcome?.timestamp)
         rig.wall -= 500
         #expect(try rig.run(Rig.put("a", 2, 1)).outcome?.isLost == false)
         rig.wall += 500
         let second = try #require(try rig.run(Rig.put("a", 1, 2)).outcome)
-        #expect(second.isLost == false && second.stamp?.time == first.time + 1)
+        #expect(second.isLost == false && second.timestamp?.time == first.time + 1)
     }
 
     @Test("a backfill in chunks while writes go on leaves the joiner equal", arguments: 1...20)
@@ -284,7 +284,7 @@ struct RemoteTests {
         try target.settle()
         #expect(target.partition.digest == source.partition.digest, "seed \(seed)")
         #expect(try target.partition.violations(target.store) == [])
-        #expect(target.partition.ledger == LedgerCounts())
+        #expect(target.partition.ledger == ConflictCounts())
     }
 
     @Test("a backfill leaves out what others send themselves")
@@ -297,7 +297,7 @@ struct RemoteTests {
         let own = try target.partition.backfillChunk(
             after: nil,
             bytesMax: .max,
-            besides: [Membership(RegionID(1), since: .zero)],
+            besides: [ReplicaMembership(RegionID(1), since: .zero)],
             target.store
         )
         #expect(own.changes.map(\.key) == [Rig.key("b", 1).bytes] && own.next == nil)
@@ -305,7 +305,7 @@ struct RemoteTests {
         let all = try target.partition.backfillChunk(
             after: nil,
             bytesMax: .max,
-            besides: [Membership(RegionID(1), since: Stamp(time: .max, region: RegionID(0)))],
+            besides: [ReplicaMembership(RegionID(1), since: HybridTimestamp(time: .max, region: RegionID(0)))],
             target.store
         )
         #expect(all.changes.count > 1)
@@ -348,8 +348,8 @@ struct RemoteTests {
         let record = ConflictRecord(
             table: "music",
             key: [],
-            winner: Stamp(time: 2, region: RegionID(0)),
-            loser: Stamp(time: 1, region: RegionID(1)),
+            winner: HybridTimestamp(time: 2, region: RegionID(0)),
+            loser: HybridTimestamp(time: 1, region: RegionID(1)),
             relation: .skewInversion,
             decidedBy: RegionID(0),
             decidedAt: .zero,
@@ -362,11 +362,11 @@ struct RemoteTests {
         writer.u8(5)
         record.encode(into: &writer)
         var rig = Rig()
-        let count = LedgerCounts.keptMax + 10
+        let count = ConflictCounts.keptMax + 10
         for _ in 0..<count { rig.log.append(writer.bytes) }
         try rig.settle()
         #expect(rig.partition.ledger.entries == count)
-        #expect(rig.store.count(.ledger) == Int(LedgerCounts.keptMax))
+        #expect(rig.store.count(.ledger) == Int(ConflictCounts.keptMax))
         let newest = try rig.partition.conflicts(after: count - 3, max: 10, rig.store)
         #expect(newest.map(\.number) == [count - 2, count - 1, count])
         #expect(newest.allSatisfy { $0.record == record })
@@ -374,7 +374,7 @@ struct RemoteTests {
 }
 
 extension Rig {
-    fileprivate func clockStamp(of key: ItemKey) -> Stamp? {
-        (try? self.partition.storedRecord(key, self.store))?.stamp
+    fileprivate func clockTimestamp(of key: ItemKey) -> HybridTimestamp? {
+        (try? self.partition.storedRecord(key, self.store))?.timestamp
     }
 }

@@ -23,7 +23,7 @@ struct Rig {
         isGlobal: Bool = true,
         mode: HybridClock.Mode = .hybrid,
         range: KeyRange = .whole,
-        isHeir: Bool = false
+        isChild: Bool = false
     ) {
         let descriptor = TableDescriptor(
             id: TableID(1),
@@ -36,7 +36,7 @@ struct Rig {
             descriptor: descriptor,
             range: range,
             region: RegionID(region),
-            isHeir: isHeir
+            isChild: isChild
         )
         self.clocks = Clocks(
             HybridClock(mode: mode, region: RegionID(region)),
@@ -99,7 +99,7 @@ struct Rig {
     // MARK: The replica's life
 
     /// Decides and, if something is to be done, appends.
-    mutating func evaluate(_ write: WriteRequest) throws -> Evaluated {
+    mutating func evaluate(_ write: WriteRequest) throws -> WriteEvaluation {
         let decided = try self.partition.evaluate(write, &self.clocks, self.store)
         if case .proposal(let proposal, _) = decided { self.append(proposal) }
         return decided
@@ -107,11 +107,11 @@ struct Rig {
 
     mutating func append(_ proposal: Proposal) {
         self.log.append(proposal.payload)
-        self.partition.proposed(proposal, at: UInt64(self.log.count))
+        self.partition.didPropose(proposal, at: UInt64(self.log.count))
     }
 
     /// Decides another region's batch and appends.
-    mutating func receive(_ batch: ChangeBatch) throws -> RemoteEvaluated {
+    mutating func receive(_ batch: ChangeBatch) throws -> RemoteBatchEvaluation {
         let decided = try self.partition.evaluate(batch, &self.clocks, self.store)
         if case .proposal(let proposal, _) = decided { self.append(proposal) }
         return decided
@@ -119,8 +119,8 @@ struct Rig {
 
     /// Applies up to so many entries of the log.
     @discardableResult
-    mutating func apply(max: Int = .max) throws -> [Applied] {
-        var results: [Applied] = []
+    mutating func apply(max: Int = .max) throws -> [ApplyResult] {
+        var results: [ApplyResult] = []
         while results.count < max, self.partition.appliedIndex < UInt64(self.log.count) {
             let index = self.partition.appliedIndex + 1
             results.append(
@@ -143,7 +143,7 @@ struct Rig {
 
     /// Decides, applies and commits.
     @discardableResult
-    mutating func run(_ write: WriteRequest) throws -> Evaluated {
+    mutating func run(_ write: WriteRequest) throws -> WriteEvaluation {
         let decided = try self.evaluate(write)
         try self.settle()
         return decided
@@ -170,7 +170,7 @@ struct Rig {
         var collector = ChangeCollector(after: cursor, bytesMax: bytesMax)
         while collector.cursor.index < self.partition.appliedIndex, !collector.isDone {
             let index = collector.cursor.index + 1
-            try collector.take(self.log[Int(index) - 1], at: index)
+            try collector.collect(self.log[Int(index) - 1], at: index)
         }
         return collector
     }
@@ -207,11 +207,11 @@ struct Rig {
     }
 }
 
-extension Evaluated {
+extension WriteEvaluation {
     var outcome: WriteOutcome? {
         switch self {
         case .proposal(_, let outcome), .unchanged(let outcome, _): outcome
-        case .conditionFailed, .impossible: nil
+        case .conditionFailed, .rejected: nil
         }
     }
 
@@ -219,7 +219,7 @@ extension Evaluated {
         switch self {
         case .proposal: nil
         case .unchanged(_, let index), .conditionFailed(_, _, let index): index
-        case .impossible(_, let index): index
+        case .rejected(_, let index): index
         }
     }
 }

@@ -6,7 +6,7 @@ import Testing
 
 /// A partition whose changes a stream shows.
 @Suite("Streams") struct StreamTests {
-    private static let wanted = Partition.WantedStream(
+    private static let wanted = Partition.DesiredStream(
         StreamID(WallTime(nanoseconds: 1_000_000)),
         [.old, .new]
     )
@@ -16,7 +16,7 @@ import Testing
     init() throws { try self.follow(Self.wanted, catalog: 1) }
 
     private mutating func follow(
-        _ wanted: Partition.WantedStream?,
+        _ wanted: Partition.DesiredStream?,
         catalog: UInt64,
         seals: Bool = false,
         rolls: UInt64? = nil,
@@ -103,7 +103,7 @@ import Testing
 
     @Test("of keys alone keep no former items")
     mutating func keysOnly() throws {
-        let other = Partition.WantedStream(StreamID(WallTime(nanoseconds: 9_000_000)), [])
+        let other = Partition.DesiredStream(StreamID(WallTime(nanoseconds: 9_000_000)), [])
         try self.follow(other, catalog: 2)
         try self.rig.run(Rig.put("a", 1, 1))
         try self.rig.run(Rig.put("a", 1, 2))
@@ -134,7 +134,7 @@ import Testing
         let shards = self.rig.partition.streams.all
         #expect(shards.count == 2 && shards[0].end == shards[1].start)
         #expect(shards[0].openedAt < shards[1].openedAt)
-        #expect(shards.map(\.strands[0].parent) == [nil, shards[0].openedAt])
+        #expect(shards.map(\.subShards[0].parent) == [nil, shards[0].openedAt])
         let told = try self.told()
         #expect(told[0].at <= told[1].at)
         #expect(told.map { $0.position.entry > shards[1].start } == [false, true])
@@ -162,7 +162,7 @@ import Testing
         #expect((3...5).contains(self.rig.partition.streams.all.count))
         #expect(self.rig.partition.streamedFrom == self.rig.partition.streams.all[0].start)
         // A consumer that did not read the parent has missed something.
-        #expect(self.rig.partition.streams.all[0].strands[0].parent != nil)
+        #expect(self.rig.partition.streams.all[0].subShards[0].parent != nil)
         #expect(self.rig.partition.streams.shortenedAt == nil)
         limits.bytesMax = 4
         try self.follow(Self.wanted, catalog: 1, limits)

@@ -20,7 +20,7 @@ import Testing
             tag,
             home: PartitionID(home),
             token: token,
-            isWhole: isWhole,
+            isSinglePartition: isWhole,
             actions: actions
         )
     }
@@ -42,7 +42,7 @@ import Testing
             _ = try rig.evaluate(Rig.put("a", 1, 1))
             let share = Self.share(Self.tag, action, try Self.check("b", "attribute_exists(p)"))
             guard
-                case .refused(_, dependsOn: 1) =
+                case .rejected(_, dependsOn: 1) =
                     try rig.partition.evaluate(share, &rig.clocks, rig.store)
             else {
                 Issue.record("\(action) is answered at once")
@@ -79,7 +79,7 @@ import Testing
         #expect(try rig.partition.get(Rig.key("b", 1), rig.store) == nil)
         #expect(try !rig.commit(Self.tag.id), "a late repetition finds nothing")
         try rig.run(Rig.put("b", 1, 5))
-        #expect(rig.partition.isFreeOfMarks && rig.partition.checkInvariants() == [])
+        #expect(rig.partition.hasNoIntents && rig.partition.checkInvariants() == [])
     }
 
     @Test("another region's version that comes in between loses, and the ledger says so")
@@ -126,7 +126,7 @@ import Testing
         try rig.run(Rig.put("a", 1, 2))
         let batch = try #require(try rig.batch(after: ReplicationCursor()))
         #expect(batch.changes.map(\.transaction) == [Self.tag, nil])
-        #expect(batch.changes.last?.covered == [Self.tag], "the later change stands for both")
+        #expect(batch.changes.last?.coalescedTransactions == [Self.tag], "the later change stands for both")
         var target = Rig(region: 1)
         _ = try target.receive(batch)
         let applied = try #require(try target.apply().first?.inbound)
@@ -140,18 +140,18 @@ import Testing
         let share = Self.share(Self.tag, home: 1, isWhole: true, token: use, Rig.put("a", 1, 1))
         #expect(try rig.prepare(share))
         try rig.settle()
-        #expect(try rig.partition.use(of: use.token, rig.store)?.readUnits == [2])
+        #expect(try rig.partition.tokenRecord(for: use.token, rig.store)?.readUnits == [2])
         #expect(try !rig.prepare(share), "a repetition changes nothing")
-        let early = try rig.partition.forgettable(after: nil, rig.clocks, rig.store)
+        let early = try rig.partition.expiredTransactionRecords(after: nil, rig.clocks, rig.store)
         #expect(early.proposal == nil && early.next == nil)
         // One clock alone may have been set, or have stood while the machine slept.
-        rig.wall += TransactionLimits.memory
-        #expect(try rig.partition.forgettable(after: nil, rig.clocks, rig.store).proposal == nil)
-        rig.clocks.now = rig.clocks.now + TransactionLimits.memory
-        let late = try rig.partition.forgettable(after: nil, rig.clocks, rig.store)
+        rig.wall += TransactionLimits.retention
+        #expect(try rig.partition.expiredTransactionRecords(after: nil, rig.clocks, rig.store).proposal == nil)
+        rig.clocks.now = rig.clocks.now + TransactionLimits.retention
+        let late = try rig.partition.expiredTransactionRecords(after: nil, rig.clocks, rig.store)
         rig.append(try #require(late.proposal))
         try rig.settle()
-        #expect(try rig.partition.use(of: use.token, rig.store) == nil)
+        #expect(try rig.partition.tokenRecord(for: use.token, rig.store) == nil)
     }
 
     @Test("a decision that is not carried out is never forgotten")
@@ -161,15 +161,15 @@ import Testing
         // Of a large transaction, carried out in several entries, some may be lost with a leader.
         let command = rig.partition.evaluate(
             cancelling: TransactionID(time: 1, number: 1),
-            isOnRecord: true,
+            recordsAbort: true,
             rig.clocks
         )
         rig.append(try #require(command))
         try rig.settle()
-        rig.wall += TransactionLimits.memory
-        rig.clocks.now = rig.clocks.now + TransactionLimits.memory
-        rig.append(rig.partition.proposal(forgetting: [Self.tag.id]))
-        let late = try rig.partition.forgettable(after: nil, rig.clocks, rig.store)
+        rig.wall += TransactionLimits.retention
+        rig.clocks.now = rig.clocks.now + TransactionLimits.retention
+        rig.append(rig.partition.proposal(deletingDecisions: [Self.tag.id]))
+        let late = try rig.partition.expiredTransactionRecords(after: nil, rig.clocks, rig.store)
         #expect(late.proposal != nil && late.committed.isEmpty)
         #expect(try rig.commit(Self.tag.id))
     }
@@ -181,15 +181,15 @@ import Testing
         let second = TokenUse(token: [1], fingerprint: 8)
         let ids = (1...4).map { TransactionID(time: $0, number: 1) }
         func claim(_ use: TokenUse, _ id: TransactionID) throws -> UInt64 {
-            try rig.partition.claim(use, by: id, rig.clocks, rig.store)
+            try rig.partition.claimToken(use, by: id, rig.clocks, rig.store)
         }
         #expect(try claim(first, ids[0]) == 7)
         #expect(try claim(first, ids[1]) == 7, "the same request again")
         #expect(try claim(second, ids[2]) == 7)
-        rig.partition.release(second, by: ids[2])
-        rig.partition.release(first, by: ids[0])
+        rig.partition.releaseToken(second, by: ids[2])
+        rig.partition.releaseToken(first, by: ids[0])
         #expect(try claim(second, ids[2]) == 7, "the other one is still under way")
-        rig.partition.release(first, by: ids[1])
+        rig.partition.releaseToken(first, by: ids[1])
         #expect(try claim(second, ids[2]) == 8)
         // Whoever asks again and again does not keep it from being forgotten.
         for _ in 0..<10 {

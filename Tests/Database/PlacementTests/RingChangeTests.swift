@@ -39,19 +39,19 @@ import Testing
         #expect(change.replicas == 3_600 && change.loads.reduce(0) { $0 + $1.after } == 3_600)
     }
 
-    @Test("a removal is refused that takes copies or zones away") func refusals() {
-        func refusal(_ before: String, _ after: String, _ copies: Int) -> RemovalRefusal? {
-            RemovalRefusal(
+    @Test("a removal is refused that takes copies or zones away") func rejections() {
+        func rejection(_ before: String, _ after: String, _ copies: Int) -> NodeRemovalRejection? {
+            NodeRemovalRejection(
                 from: Self.members(before),
                 to: Self.members(after),
                 replicationFactor: copies
             )
         }
-        #expect(refusal("abca", "abc", 3) == nil && refusal("abc", "ab", 2) == nil)
-        #expect(refusal("abcd", "abc", 3) == nil && refusal("aaaa", "aaa", 3) == nil)
-        #expect(refusal("abc", "ab", 3) == .tooFewNodes(left: 2, copies: 3))
-        #expect(refusal("aabc", "aab", 3) == .tooFewZones(left: 2, needed: 3))
-        #expect(refusal("a", "", 1) == .lastNode)
+        #expect(rejection("abca", "abc", 3) == nil && rejection("abc", "ab", 2) == nil)
+        #expect(rejection("abcd", "abc", 3) == nil && rejection("aaaa", "aaa", 3) == nil)
+        #expect(rejection("abc", "ab", 3) == .tooFewNodes(left: 2, copies: 3))
+        #expect(rejection("aabc", "aab", 3) == .tooFewZones(left: 2, needed: 3))
+        #expect(rejection("a", "", 1) == .lastNode)
     }
 
     @Test("leadership passes through a third node where two share no partition") func leaders() {

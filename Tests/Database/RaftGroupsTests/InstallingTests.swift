@@ -29,7 +29,7 @@ private struct Follower {
         let members = Configuration(voters: [Self.own, Self.leader, Self.other])
         let stored = StoredGroup(.catalog, storage)
         self.group = CatalogReplica(stored, Self.own, .fresh(members), &self.turn)
-        self.group.found(with: members)
+        self.group.bootstrap(with: members)
     }
 
     /// The leader's next entry, which is not committed yet.
@@ -56,8 +56,8 @@ private struct Follower {
             stream: 7,
             sequence: sequence,
             isLast: false,
-            beginning: sequence == 0
-                ? SnapshotBeginning(
+            header: sequence == 0
+                ? RaftSnapshotHeader(
                     applied: LogIndex(90),
                     members: Configuration(voters: [Self.own, Self.leader, Self.other]),
                     membersIndex: .zero
@@ -99,9 +99,9 @@ private struct Follower {
         let sender = Follower.leader.node
         switch end {
         case 0: break
-        case 1: follower.group.senderReset(sender, &follower.turn)
+        case 1: follower.group.abandonSnapshot(from: sender, &follower.turn)
         // Who did not hear for a while, itself perhaps stopped, is given the rest all the same.
-        case 2: _ = follower.group.nodeLost(sender, &follower.turn)
+        case 2: _ = follower.group.handleNodeLost(sender, &follower.turn)
         default:
             let takeover = RaftMessage.Append(
                 term: Follower.term.next,
@@ -112,7 +112,7 @@ private struct Follower {
             )
             _ = follower.group.receive(.append(takeover), from: Follower.other, &follower.turn)
         }
-        _ = follower.group.streamReset(sender, &follower.turn)
+        _ = follower.group.handleConnectionReset(sender, &follower.turn)
         let told = follower.acknowledged()
         #expect(told == [] && follower.group.isInstalling)
         let isGivenUp = end == 1 || end == 3

@@ -40,10 +40,10 @@ private struct Loner {
             Partition(id: id, descriptor: descriptor, range: .whole, region: region),
             &self.turn
         )
-        self.group.found(with: members)
-        var readers = Readership()
+        self.group.bootstrap(with: members)
+        var readers = FeedSubscribers()
         readers.stream = .init(StreamID(WallTime(nanoseconds: 1)), .new)
-        self.group.expect(readers)
+        self.group.setInitialReaders(readers)
         self.turn.begin(now: .zero, wall: WallTime(nanoseconds: 1_000_000_000))
         self.group.campaign(&self.turn)
         try self.settle()

@@ -15,7 +15,7 @@ struct Disk: LogStorage, Sendable {
         case reset(LogPosition)
     }
 
-    private(set) var durable: Restored
+    private(set) var durable: RestoredRaftState
     private(set) var log: [Entry] = []
     private(set) var batch: [Change] = []
 
@@ -28,7 +28,7 @@ struct Disk: LogStorage, Sendable {
         self.log = log
     }
 
-    var restored: Restored {
+    var restored: RestoredRaftState {
         var restored = self.durable
         restored.last = self.log.last?.position ?? restored.base
         restored.commit = restored.applied

@@ -67,7 +67,7 @@ import Testing
     }
 
     @Test("a term below the own one is refused, and answered with the own one")
-    func refusesStaleTerms() {
+    func rejectsStaleTerms() {
         var host = Host(term: 5)
         #expect(host.hear(.voteRequest(4), from: 2).sent(to: 2) == [.vote(5, granted: false)])
         let effects = host.hear(.append(4, after: (0, 0), [4]), from: 2)
@@ -197,7 +197,7 @@ import Testing
     }
 
     @Test("a server that promised its leader a lease refuses, and keeps its term")
-    func refusesUnderLease() {
+    func rejectsUnderLease() {
         for pre in [false, true] {
             var host = Host(term: 3)
             _ = host.hear(.append(3, after: (0, 0)), from: 2)
@@ -223,7 +223,7 @@ import Testing
     }
 
     @Test("a late answer of a higher term does not make a follower forget its leader")
-    func lateAnswers() {
+    func lateResponses() {
         var host = Host(term: 3)
         _ = host.hear(.append(3, after: (0, 0)), from: 2)
         _ = host.hear(.vote(9, granted: false), from: 3)

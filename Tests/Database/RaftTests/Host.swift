@@ -29,7 +29,7 @@ struct Host: Sendable {
     }
 
     mutating func receive(_ message: RaftMessage, from peer: ReplicaID, leaseHeld: Bool = false) {
-        self.input { $0.message(from: peer, message, leaseHeld: leaseHeld, $1, into: &$2) }
+        self.input { $0.receive(from: peer, message, leaseHeld: leaseHeld, $1, into: &$2) }
     }
 
     mutating func tick(_ now: Instant) { self.input { $0.tick(now: now, into: &$2) } }

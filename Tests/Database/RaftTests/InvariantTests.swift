@@ -35,7 +35,7 @@ struct InvariantTests {
     static func replica(_ disk: Disk) -> Replica {
         Replica(
             id: self.id,
-            restored: Restored(
+            restored: RestoredRaftState(
                 term: Term(2),
                 votedFor: nil,
                 configuration: Configuration(voters: [self.id]),

@@ -115,7 +115,7 @@ import Testing
             [1, 1, 1, 2, 2, 2, 3, 3, 3, 3, 3], [],
         ]
     )
-    func figure7(follower: [Int]) {
+    func metric7(follower: [Int]) {
         let leader = [1, 1, 1, 4, 4, 5, 5, 6, 6, 6]
         var group = Group(logs: [leader, follower, leader, leader, leader], term: 7)
         group.isolated = [2]
@@ -168,7 +168,7 @@ import Testing
                     replicas[number].applied(through: entries[entries.count - 1].index)
                 }
                 for (_, message) in turn.sent {
-                    replicas[1 - number].message(
+                    replicas[1 - number].receive(
                         from: members.voters[number],
                         message,
                         leaseHeld: false,
@@ -212,7 +212,7 @@ import Testing
     }
 
     @Test("only a leader takes proposals; others name it")
-    func refusesProposals() {
+    func rejectsProposals() {
         var host = Host()
         #expect(throws: ProposalError.notLeader(hint: nil)) { try host.propose([1]) }
         _ = host.hear(.append(1, after: (0, 0)), from: 3)

@@ -54,7 +54,7 @@ import Testing
     }
 
     @Test("two voters more or fewer, none at all, and doubles are refused")
-    func refusesJumps() throws {
+    func rejectsJumps() throws {
         var group = try self.grown()
         for (voters, learners) in [
             ([1], [Int]()), ([], [1, 2]), ([1, 2, 2], []), ([1, 2, 3], [3]), ([1, 2, 4], []),
@@ -213,7 +213,7 @@ import Testing
     }
 
     @Test("only another voter can be a successor")
-    func refusesTarget() {
+    func rejectsTarget() {
         var host = Host()
         _ = host.campaign(votes: 2)
         for target in [1, 9] {

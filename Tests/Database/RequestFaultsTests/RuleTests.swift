@@ -67,7 +67,7 @@ import Testing
     }
 
     @Test func defaultFailures() throws {
-        let internalError = try #require(ErrorAnswer.named("500"))
+        let internalError = try #require(InjectedErrorResponse.named("500"))
         #expect(try EffectRule(effect: "lost-response").failure == .error(internalError))
         #expect(try EffectRule(effect: "late-write").failure == .timeout)
         #expect(try EffectRule(effect: "refuse").failure == .reset)
@@ -81,7 +81,7 @@ import Testing
             "{'RequestItems': {'a': {'Keys': [{}], 'ConsistentRead': true}, 'b': {'Keys': [{}]}}}"
         )
         let rule = try EffectRule(effect: "stale-read")
-        #expect(rule.objection(to: request, at: [0]) != nil)
-        #expect(rule.objection(to: request, at: [1]) == nil)
+        #expect(rule.inapplicableReason(for: request, at: [0]) != nil)
+        #expect(rule.inapplicableReason(for: request, at: [1]) == nil)
     }
 }

@@ -82,7 +82,7 @@ import Testing
         var counter = counter
         return (0..<count).compactMap { _ in
             let number = counter.match()
-            if number != nil { counter.settle(isHit: true) }
+            if number != nil { counter.endReservation(isHit: true) }
             return number
         }
     }
@@ -106,9 +106,9 @@ import Testing
     @Test("a reservation blocks its hit until it is returned") func reservations() {
         var counter = HitCounter(nth: 1)
         var numbers = [counter.match(isAvailable: false), counter.match(), counter.match()]
-        counter.settle(isHit: false)
+        counter.endReservation(isHit: false)
         numbers.append(counter.match())
-        counter.settle(isHit: true)
+        counter.endReservation(isHit: true)
         numbers.append(counter.match())
         #expect(numbers == [nil, 2, nil, 4, nil])
         #expect((counter.matched, counter.hits) == (5, 1))

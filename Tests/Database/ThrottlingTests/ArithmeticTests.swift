@@ -5,16 +5,16 @@ import Throttling
 @Suite("The service's arithmetic") struct ArithmeticTests {
     /// One client of a new table of four partitions, which asks for single units at an even pace.
     private struct Client {
-        let account: Account
+        let account: CapacityAccount
         var now = Instant.zero
         var causes: Set<ThrottleCause> = []
         private var random = SplitMix64(seed: 1)
 
-        init(_ mode: Terms.Mode, _ use: CapacityUse = .write, warm: UInt64 = 0) {
-            self.account = Account(
+        init(_ mode: CapacityTerms.Mode, _ use: CapacityUse = .write, warm: UInt64 = 0) {
+            self.account = CapacityAccount(
                 TableID(1),
                 use,
-                Terms(mode, warm: warm, partitions: 4),
+                CapacityTerms(mode, warm: warm, partitions: 4),
                 now: .zero
             )
         }
@@ -29,16 +29,16 @@ import Throttling
                 for step in 0..<count {
                     let now = self.now + .seconds(step) / count
                     let token = isHot ? 7 : self.random.next()
-                    let place = Account.Place(PartitionID(token >> 62), token: token)
-                    if let refusal = self.account.refusal(at: place, now: now) {
-                        self.causes.insert(refusal.cause)
+                    let place = CapacityAccount.KeyLocation(PartitionID(token >> 62), token: token)
+                    if let rejection = self.account.rejection(at: place, now: now) {
+                        self.causes.insert(rejection.cause)
                         continue
                     }
                     _ = self.account.spend(microunits: units * 1_000_000, at: place, now: now)
                     admitted += Int(units)
                 }
                 self.now = self.now + .seconds(1)
-                self.account.tend(now: self.now)
+                self.account.tick(now: self.now)
             }
             return admitted
         }
@@ -56,7 +56,7 @@ import Throttling
     )
     func onDemand(warm: UInt64, peak: UInt64, maximum: UInt64?, units: UInt64, cause: ThrottleCause)
     {
-        let allowance = Allowance.onDemand(warm: warm, peak: peak, maximum: maximum)
+        let allowance = CapacityLimit.onDemand(warm: warm, peak: peak, maximum: maximum)
         #expect(allowance.unitsPerSecond == units && allowance.cause == cause)
     }
 
@@ -111,10 +111,10 @@ import Throttling
 
     @Test("a large request is admitted, and paid for afterwards") func debt() {
         var bucket = TokenBucket(.keyRange(.write), now: .zero)
-        bucket.take(microunits: 3_000_000_000, now: .zero)
+        bucket.spend(microunits: 3_000_000_000, now: .zero)
         #expect(bucket.opensAt == .zero + .seconds(2) + 1_000)
         #expect(!bucket.admits(at: .zero + .seconds(2)) && bucket.admits(at: bucket.opensAt))
-        bucket.take(microunits: 1 << 60, now: .zero)
+        bucket.spend(microunits: 1 << 60, now: .zero)
         #expect(bucket.opensAt == .zero + .seconds(300) + 1_000)
     }
 

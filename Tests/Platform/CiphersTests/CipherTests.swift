@@ -30,7 +30,7 @@ struct CipherTests {
     }
 
     @Test("what another implementation wrote by the documented layouts is read")
-    func knownAnswers() throws {
+    func knownResponses() throws {
         let header = Self.bytes(
             hex: "61746f6c6c656e6377a0623c000102030405060708090a0b0c0d0e0f71ec9b62"
         )

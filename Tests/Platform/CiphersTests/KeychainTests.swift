@@ -29,14 +29,14 @@ struct KeychainTests {
     }
 
     @Test("what is no key is refused", arguments: ["", "ab", String(repeating: "g", count: 64)])
-    func refusesRubbish(text: String) {
+    func rejectsRubbish(text: String) {
         let file = KeyFile()
         file.write(text)
         #expect(throws: KeyError.self) { try Keychain(path: file.path) }
     }
 
     @Test("a file that others may read is refused, with the way out")
-    func refusesOpenFiles() {
+    func rejectsOpenFiles() {
         let file = KeyFile()
         file.write(String(repeating: "a", count: 64), mode: 0o640)
         let error = #expect(throws: KeyError.self) { try Keychain(path: file.path) }

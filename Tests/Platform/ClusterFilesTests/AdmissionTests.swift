@@ -7,17 +7,17 @@ import Topology
 /// A stopped cluster: directories as a supervisor leaves them, with data of whatever tables.
 private final class StoppedCluster {
     let directory: ClusterDirectory
-    let charter: Charter
+    let membership: ClusterMembership
     /// By region: names of tables, each with the regions that it is in.
     var tables: [String: [DataReader.Table]] = [:]
 
     init(_ file: String, cluster: String = "c") throws {
         self.directory = ClusterDirectory(path: "/tmp/atoll-admission-\(UUID().uuidString)")
-        var charter = Charter(founding: try Self.topology(file), cluster: cluster)
-        for region in charter.regions { charter.settle(region.name) }
-        self.charter = charter
-        for node in charter.nodes { try self.write("x", self.path(node.name) + "/identity") }
-        try self.write(charter.text, self.directory.charterFile)
+        var membership = ClusterMembership(bootstrapping: try Self.topology(file), cluster: cluster)
+        for region in membership.regions { membership.markEstablished(region.name) }
+        self.membership = membership
+        for node in membership.nodes { try self.write("x", self.path(node.name) + "/identity") }
+        try self.write(membership.text, self.directory.membershipFile)
     }
 
     deinit { try? FileManager.default.removeItem(atPath: self.directory.path) }
@@ -43,19 +43,19 @@ private final class StoppedCluster {
         cluster: String = "c",
         isFresh: Bool = false,
         renewed: [String] = []
-    ) throws -> Admission {
-        let (charter, tables, data) = (self.charter, self.tables, self.path)
-        let paths = Dictionary(uniqueKeysWithValues: charter.nodes.map { (data($0.name), $0) })
-        return try Admission(
+    ) throws -> StartupPlan {
+        let (membership, tables, data) = (self.membership, self.tables, self.path)
+        let paths = Dictionary(uniqueKeysWithValues: membership.nodes.map { (data($0.name), $0) })
+        return try StartupPlan(
             try Self.topology(text),
             cluster: cluster,
             in: self.directory,
             isFresh: isFresh,
             renewed: renewed,
             DataReader(
-                charter: { paths[$0] == nil ? nil : charter },
+                membership: { paths[$0] == nil ? nil : membership },
                 catalog: { path, _ in
-                    let region = charter.regions[paths[path]!.rank].name
+                    let region = membership.regions[paths[path]!.rank].name
                     // The second node of each region is behind.
                     let isBehind = path.hasSuffix("-b/data")
                     return isBehind ? (1, []) : (2, tables[region] ?? [])
@@ -64,7 +64,7 @@ private final class StoppedCluster {
         )
     }
 
-    func refusal(_ text: String, cluster: String = "c") throws -> ClusterError {
+    func rejection(_ text: String, cluster: String = "c") throws -> ClusterError {
         do {
             _ = try self.admit(text, cluster: cluster)
         } catch let error as ClusterError {
@@ -84,16 +84,16 @@ private final class StoppedCluster {
         let cluster = try StoppedCluster(Self.file)
         cluster.tables = ["us": [Self.music], "eu": [Self.music]]
         let same = try cluster.admit("regions: [ap, us, eu]\npartitions-per-table: 9")
-        #expect(same.charter == cluster.charter && !same.beginsAnew && same.discarded == [])
+        #expect(same.membership == cluster.membership && !same.startsFresh && same.discarded == [])
         let more = try cluster.admit("regions: [sa, ap, us, eu]")
-        #expect(more.joining == ["sa"] && more.charter.rank(of: "sa") == 3)
+        #expect(more.joining == ["sa"] && more.membership.rank(of: "sa") == 3)
     }
 
     @Test("what would lose data is refused, every reason at once, with ways out")
     func refused() throws {
         let cluster = try StoppedCluster(Self.file)
         cluster.tables = ["us": [Self.music], "eu": [Self.music]]
-        let error = try cluster.refusal("replication-factor: 1\nregions: [{name: ap, nodes: 1}]")
+        let error = try cluster.rejection("replication-factor: 1\nregions: [{name: ap, nodes: 1}]")
         for part in [
             "replication-factor cannot change from 3 to 1", "us has table music, and no remaining",
             "eu has table music, and no remaining", "atoll up t.yaml --cluster NAME", "--fresh",
@@ -105,19 +105,19 @@ private final class StoppedCluster {
         let cluster = try StoppedCluster("regions: [us, eu]")
         cluster.tables = ["us": [Self.music], "eu": [Self.music]]
         let admission = try cluster.admit("regions: [{name: us, nodes: 4}, sa]")
-        #expect(admission.charter.regions.map(\.standing) == [.settled, .leaving, .new])
-        #expect(admission.charter.regions[2].awaitedTables == ["music"])
-        #expect(admission.charter.nodes(of: "us").count == 3 && admission.discarded == [])
+        #expect(admission.membership.regions.map(\.state) == [.established, .leaving, .new])
+        #expect(admission.membership.regions[2].awaitedTables == ["music"])
+        #expect(admission.membership.nodes(of: "us").count == 3 && admission.discarded == [])
     }
 
     @Test("a region that is begun anew joins the others as a new one, whatever it held")
     func renewed() throws {
         let cluster = try StoppedCluster(Self.file)
         cluster.tables = ["us": [Self.music], "eu": [Self.music]]
-        let anew = try cluster.admit("regions: [{name: us, nodes: 4}, eu, ap]", renewed: ["us"])
-        #expect(anew.charter.regionNames == ["us#0", "eu", "ap", "us"] && !anew.beginsAnew)
-        #expect(anew.joining == ["us"] && anew.discarded == ["us-a", "us-b", "us-c"])
-        #expect(!anew.charter.isSettled("us") && anew.charter.isSettled("eu"))
+        let again = try cluster.admit("regions: [{name: us, nodes: 4}, eu, ap]", renewed: ["us"])
+        #expect(again.membership.regionNames == ["us#0", "eu", "ap", "us"] && !again.startsFresh)
+        #expect(again.joining == ["us"] && again.discarded == ["us-a", "us-b", "us-c"])
+        #expect(!again.membership.isEstablished("us") && again.membership.isEstablished("eu"))
         #expect(throws: ClusterError.self) { try cluster.admit(Self.file, renewed: ["su"]) }
     }
 
@@ -126,43 +126,43 @@ private final class StoppedCluster {
         let cluster = try StoppedCluster(Self.file)
         cluster.tables = ["us": [Self.music], "eu": [Self.music]]
         let without = try cluster.admit("regions: [us, eu]")
-        #expect(without.charter.regionNames == ["us", "eu", "ap#2"])
-        #expect(without.discarded == ["ap-a", "ap-b", "ap-c"] && !without.beginsAnew)
+        #expect(without.membership.regionNames == ["us", "eu", "ap#2"])
+        #expect(without.discarded == ["ap-a", "ap-b", "ap-c"] && !without.startsFresh)
         let changed = try cluster.admit("regions: [us, {name: ap, nodes: 4}, eu]")
-        #expect(changed.charter.regionNames == ["us", "eu", "ap#2", "ap"])
+        #expect(changed.membership.regionNames == ["us", "eu", "ap#2", "ap"])
         #expect(changed.discarded == ["ap-a", "ap-b", "ap-c"])
-        #expect(!changed.charter.isSettled("ap") && changed.charter.isSettled("us"))
+        #expect(!changed.membership.isEstablished("ap") && changed.membership.isEstablished("us"))
     }
 
     @Test("without tables, or when asked to, everything begins anew")
-    func anew() throws {
+    func again() throws {
         let cluster = try StoppedCluster(Self.file)
-        #expect(try !cluster.admit("regions: [eu, us, ap]").beginsAnew)
+        #expect(try !cluster.admit("regions: [eu, us, ap]").startsFresh)
         let other = "regions: [{name: mars, nodes: 1}]\nreplication-factor: 1"
-        #expect(try cluster.admit(other).beginsAnew)
+        #expect(try cluster.admit(other).startsFresh)
         cluster.tables = ["us": [Self.music]]
-        #expect(try cluster.admit(other, isFresh: true).charter.regionNames == ["mars"])
-        #expect(try cluster.refusal(other).message.contains("us has table music"))
+        #expect(try cluster.admit(other, isFresh: true).membership.regionNames == ["mars"])
+        #expect(try cluster.rejection(other).message.contains("us has table music"))
     }
 
     @Test("data that are lost may have held tables")
     func lostData() throws {
         let cluster = try StoppedCluster(Self.file)
         try FileManager.default.removeItem(atPath: cluster.path("ap-c"))
-        #expect(try cluster.refusal("regions: [us, eu]").message.contains("list the tables of ap"))
+        #expect(try cluster.rejection("regions: [us, eu]").message.contains("list the tables of ap"))
     }
 
     @Test("a copy under another name is refused")
     func copies() throws {
         let cluster = try StoppedCluster(Self.file)
-        let error = try cluster.refusal(Self.file, cluster: "d")
+        let error = try cluster.rejection(Self.file, cluster: "d")
         #expect(error.message.contains("belongs to cluster c, and this is cluster d"))
     }
 
     @Test("a lost charter is found with the nodes")
-    func lostCharter() throws {
+    func lostMembership() throws {
         let cluster = try StoppedCluster(Self.file)
-        try FileManager.default.removeItem(atPath: cluster.directory.charterFile)
-        #expect(try cluster.admit("regions: [ap, eu, us]").charter == cluster.charter)
+        try FileManager.default.removeItem(atPath: cluster.directory.membershipFile)
+        #expect(try cluster.admit("regions: [ap, eu, us]").membership == cluster.membership)
     }
 }

@@ -13,12 +13,12 @@ struct ClockGaugeTests {
         var random = SplitMix64(seed: seed)
         // Two seconds behind, and 100 ppm fast.
         func ahead(at now: UInt64) -> Int64 { Int64(now / 10_000) - 2_000_000_000 }
-        var (gauge, now) = (ClockGauge(), Nanoseconds.seconds(10))
+        var (gauge, now) = (ClockOffsetEstimator(), Nanoseconds.seconds(10))
         for _ in 0..<200 {
             let (there, back) = (random.below(80_000_000), random.below(5_000_000))
             let reading = UInt64(Int64(now + there) + ahead(at: now + there))
             now += there + back
-            gauge.take(reading, own: now, roundTrip: there + back, now: now)
+            gauge.addReading(reading, own: now, roundTrip: there + back, now: now)
             now += .milliseconds(250)
             let offset = try #require(gauge.offset(now: now))
             #expect((offset.nanoseconds - ahead(at: now)).magnitude <= offset.error, "seed \(seed)")
@@ -28,12 +28,12 @@ struct ClockGaugeTests {
 
     @Test("a clock that was set is believed at once, by a worse reading too")
     func step() {
-        var gauge = ClockGauge()
+        var gauge = ClockOffsetEstimator()
         #expect(gauge.offset(now: 0) == nil)
-        gauge.take(1_000, own: 1_010, roundTrip: 20, now: 0)
-        gauge.take(1_000, own: 1_100, roundTrip: 400, now: 0)
+        gauge.addReading(1_000, own: 1_010, roundTrip: 20, now: 0)
+        gauge.addReading(1_000, own: 1_100, roundTrip: 400, now: 0)
         #expect(gauge.offset(now: 0) == ClockOffset(0, error: 10))
-        gauge.take(9_000, own: 1_200, roundTrip: 400, now: 0)
+        gauge.addReading(9_000, own: 1_200, roundTrip: 400, now: 0)
         #expect(gauge.offset(now: 0) == ClockOffset(8_000, error: 200))
     }
 

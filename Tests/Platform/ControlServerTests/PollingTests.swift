@@ -63,7 +63,7 @@ private final class ScriptedServer {
         -> [Result<Int?, HTTPFailure>]
     {
         let request = route.request(port: self.server.port, timeoutMilliseconds: timeout)
-        let results = await self.http.gather(Array(repeating: request, count: count))
+        let results = await self.http.sendAll(Array(repeating: request, count: count))
         return results.map { result in result.map { _ in route.response(result)?.value } }
     }
 }
@@ -139,8 +139,8 @@ private final class ScriptedServer {
     @Test func theCacheFollowsEveryChange() {
         var cache = ResponseCache(read)
         let values = [(200, "1"), (200, "1"), (500, "1"), (200, "2"), (200, "x"), (200, "2")].map {
-            let answer = HTTPAnswer(status: $0, body: Array(#"{"value":\#($1)}"#.utf8), elapsed: 0)
-            return cache.response(.success(answer), port: 1)?.value
+            let response = HTTPClientResponse(status: $0, body: Array(#"{"value":\#($1)}"#.utf8), elapsed: 0)
+            return cache.response(.success(response), port: 1)?.value
         }
         #expect(values == [1, 1, nil, 2, nil, 2])
         #expect(cache.response(.failure(.timedOut), port: 1) == nil)

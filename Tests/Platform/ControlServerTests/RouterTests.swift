@@ -26,8 +26,8 @@ private struct Report: Message {
         _ path: String,
         body: String = "",
         isRemote: Bool = false
-    ) throws -> ControlAnswer {
-        let answer = try MainLoop.run { _ -> ControlAnswer? in
+    ) throws -> ControlResponse {
+        let response = try MainLoop.run { _ -> ControlResponse? in
             var router = Router()
             router.addDescription()
             router.add(Route<Query, Report>(.get, "/v1/rows/{id}", "Reads.")) { _, _ in Report() }
@@ -35,13 +35,13 @@ private struct Report: Message {
             router.add(SupervisorAPI.healAll) { _, _ in HealReport() }
             router.allowRemote(SupervisorAPI.injectFault)
             router.addRaw(Route<NoParameters, String>(.post, "/v1/internal", "")) { _ in
-                .control(ControlAnswer(200, [:]))
+                .control(ControlResponse(200, [:]))
             }
             let request = ControlRequest(method, path, body: Array(body.utf8), isRemote: isRemote)
-            guard case .control(let answer) = await router.respond(to: request) else { return nil }
-            return answer
+            guard case .control(let response) = await router.respond(to: request) else { return nil }
+            return response
         }
-        return try #require(answer)
+        return try #require(response)
     }
 
     private func description(at path: String...) throws -> JSONValue? {
@@ -58,8 +58,8 @@ private struct Report: Message {
 
     @Test func unknownPathsAndMethodsDiffer() throws {
         #expect(try self.send(.get, "/v1/nothing").status == 404)
-        let answer = try self.send(.put, "/v1/faults")
-        #expect(answer.status == 405 && answer.body["hint"] == "Use POST or DELETE.")
+        let response = try self.send(.put, "/v1/faults")
+        #expect(response.status == 405 && response.body["hint"] == "Use POST or DELETE.")
     }
 
     @Test func remoteCallersChangeOnlyWhatIsAllowed() throws {

@@ -3,8 +3,8 @@ import JSON
 import Testing
 
 @Suite("A film") struct FilmTests {
-    private func film(_ limits: FilmLimits = FilmLimits()) -> Film {
-        Film(
+    private func film(_ limits: TimelineLimits = TimelineLimits()) -> ClusterTimeline {
+        ClusterTimeline(
             .cluster,
             title: "two",
             beganAtMilliseconds: 1_700_000_000_000,
@@ -14,13 +14,13 @@ import Testing
         )
     }
 
-    private func json(_ film: Film, last: UInt64 = .max) throws -> JSONValue {
+    private func json(_ film: ClusterTimeline, last: UInt64 = .max) throws -> JSONValue {
         try JSONValue(parsing: film.bytes(last: last))
     }
 
     private func list(
         _ name: String,
-        _ film: Film,
+        _ film: ClusterTimeline,
         last: UInt64 = .max
     ) throws -> [JSONValue] { try #require(try self.json(film, last: last)[name]?.array) }
 
@@ -34,10 +34,10 @@ import Testing
     @Test("what is unknown is null, and a bound stays a bound")
     func unknown() throws {
         var film = self.film()
-        var moment = Moment(at: 1_000_000)
-        var way = Moment.Way()
+        var moment = TimelineSample(at: 1_000_000)
+        var way = TimelineSample.RegionLink()
         way.behind = "≥12"
-        (moment.regions, moment.ways) = ([.init(), .init()], [way, .init()])
+        (moment.regions, moment.links) = ([.init(), .init()], [way, .init()])
         film.append(moment)
         let told = try #require(try self.list("moments", film).first)
         #expect(told["writes"] == [.null, .null] && told["behind"] == ["≥12", .null])
@@ -47,15 +47,15 @@ import Testing
     @Test("the last part has its moments, its events, and every fault that reaches into it")
     func lastPart() throws {
         var film = self.film()
-        for second in 1...60 { film.append(Moment(at: UInt64(second) * 1_000_000)) }
+        for second in 1...60 { film.append(TimelineSample(at: UInt64(second) * 1_000_000)) }
         for (id, to) in [("f1", 20_000_000), ("f2", 55_000_000), ("f3", nil)] as [(String, UInt64?)]
         {
             var fault = FaultBand(id: id, kind: "kill", title: id, from: 1, state: .inForce)
             fault.to = to
-            film.put(fault)
+            film.upsert(fault)
         }
-        film.add(FilmEvent(at: 52_000_000, .note, "late"))
-        film.add(FilmEvent(at: 3_000_000, .note, "early"))
+        film.add(TimelineEvent(at: 52_000_000, .note, "late"))
+        film.add(TimelineEvent(at: 3_000_000, .note, "early"))
         let last: UInt64 = 10_000_000
         #expect(try self.list("moments", film, last: last).count == 11)
         #expect(try self.list("faults", film, last: last).map { $0["id"]?.string } == ["f2", "f3"])
@@ -65,13 +65,13 @@ import Testing
 
     @Test("it keeps to its limits, and to every fault in force")
     func limits() throws {
-        var limits = FilmLimits()
-        (limits.momentsMax, limits.eventsMax, limits.faultsMax) = (100, 10, 5)
+        var limits = TimelineLimits()
+        (limits.samplesMax, limits.eventsMax, limits.faultsMax) = (100, 10, 5)
         var film = self.film(limits)
-        film.put(FaultBand(id: "f0", kind: "kill", title: "", from: 0, state: .inForce))
+        film.upsert(FaultBand(id: "f0", kind: "kill", title: "", from: 0, state: .inForce))
         for second in 1...1_000 {
-            film.append(Moment(at: UInt64(second)))
-            film.add(FilmEvent(at: UInt64(second), .note, "\(second)"))
+            film.append(TimelineSample(at: UInt64(second)))
+            film.add(TimelineEvent(at: UInt64(second), .note, "\(second)"))
             var fault = FaultBand(
                 id: "f\(second)",
                 kind: "kill",
@@ -80,7 +80,7 @@ import Testing
                 state: .healed
             )
             fault.to = UInt64(second)
-            film.put(fault)
+            film.upsert(fault)
             #expect(film.events.count <= 10 && film.faults.count <= 5)
         }
         #expect(film.faults.first?.id == "f0")
@@ -89,12 +89,12 @@ import Testing
 
     @Test("conflicts do not push out what caused them")
     func conflicts() {
-        var limits = FilmLimits()
+        var limits = TimelineLimits()
         limits.eventsMax = 10
         var film = self.film(limits)
-        film.add(FilmEvent(at: 1, .fault, "cut"))
-        for time in 2...100 { film.add(FilmEvent(at: UInt64(time), .conflict, "\(time)")) }
-        film.add(FilmEvent(at: 101, .heal, "healed"))
+        film.add(TimelineEvent(at: 1, .fault, "cut"))
+        for time in 2...100 { film.add(TimelineEvent(at: UInt64(time), .conflict, "\(time)")) }
+        film.add(TimelineEvent(at: 101, .heal, "healed"))
         #expect(film.events.map(\.at) == [1] + (93...101))
         #expect(film.events.filter { $0.kind == .conflict }.map(\.count).reduce(0, +) == 99)
     }
@@ -103,9 +103,9 @@ import Testing
     func news() {
         var film = self.film()
         var fault = FaultBand(id: "f1", kind: "kill", title: "", from: 0, state: .measuring)
-        let first = [film.put(fault), film.put(fault)]
+        let first = [film.upsert(fault), film.upsert(fault)]
         fault.state = .inForce
-        let second = [film.put(fault), film.put(fault)]
+        let second = [film.upsert(fault), film.upsert(fault)]
         #expect(first == [true, false] && second == [true, false])
         #expect(film.faults == [fault])
     }

@@ -10,21 +10,21 @@ import Testing
     @Test("every file of the folder is served, and every import leads to one")
     func complete() throws {
         let files = try FileManager.default.contentsOfDirectory(atPath: Self.folder.path)
-        #expect(Set(PageFiles.names + ["index.html"]) == Set(files))
-        for name in PageFiles.names {
-            let file = try #require(PageFiles.file(at: "/page/" + name))
+        #expect(Set(DashboardAssets.names + ["index.html"]) == Set(files))
+        for name in DashboardAssets.names {
+            let file = try #require(DashboardAssets.file(at: "/page/" + name))
             let text = String(decoding: file.bytes, as: UTF8.self)
             for part in text.components(separatedBy: "from \"atoll/").dropFirst() {
                 let module = String(part.prefix { $0 != "\"" })
-                #expect(PageFiles.names.contains(module), "\(name) imports \(module)")
+                #expect(DashboardAssets.names.contains(module), "\(name) imports \(module)")
             }
         }
-        #expect(PageFiles.file(at: "/page/../Film.swift") == nil)
+        #expect(DashboardAssets.file(at: "/page/../Film.swift") == nil)
     }
 
     @Test("nothing leads to another machine")
     func local() throws {
-        for name in PageFiles.names + ["index.html"] {
+        for name in DashboardAssets.names + ["index.html"] {
             let text = try String(
                 contentsOf: Self.folder.appendingPathComponent(name),
                 encoding: .utf8
@@ -39,13 +39,13 @@ import Testing
     @Test("nothing in a film can end the script that holds it")
     func saved() {
         let page = String(
-            decoding: PageFiles.saved(Array(#"{"title":"</script><b>"}"#.utf8)),
+            decoding: DashboardAssets.standalonePage(Array(#"{"title":"</script><b>"}"#.utf8)),
             as: UTF8.self
         )
         #expect(page.contains(#"{"title":"\u003c/script>\u003cb>"}"#))
         #expect(!page.contains("ATOLL_HEAD"))
         // A mark that joins what follows it: together they are one Character.
-        let hidden = PageFiles.saved(Array("\"\u{600}</script>\"".utf8))
+        let hidden = DashboardAssets.standalonePage(Array("\"\u{600}</script>\"".utf8))
         #expect(Data(hidden).range(of: Data("\u{600}</script>".utf8)) == nil)
     }
 }

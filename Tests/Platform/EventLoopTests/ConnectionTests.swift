@@ -104,7 +104,7 @@ struct ConnectionTests {
         server.pauseReading()
         client.write([UInt8](repeating: 1, count: 48 << 20))
         let isShed = loop.run {
-            TCPConnection.shed([client], beyond: 1 << 20, patience: .max)
+            TCPConnection.abortSlowReaders([client], beyond: 1 << 20, timeout: .max)
             return !client.isOpen
         }
         #expect(isShed)
@@ -125,12 +125,12 @@ struct ConnectionTests {
         }
         client.write([UInt8](repeating: 1, count: 48 << 20))
         #expect(loop.run { received > 12 << 20 })
-        TCPConnection.shed([client], beyond: 8 << 20, patience: 1)
+        TCPConnection.abortSlowReaders([client], beyond: 8 << 20, timeout: 1)
         #expect(client.isOpen)
         // Now it reads no more.
         #expect(
             loop.run {
-                TCPConnection.shed([client], beyond: 8 << 20, patience: 1)
+                TCPConnection.abortSlowReaders([client], beyond: 8 << 20, timeout: 1)
                 return !client.isOpen
             }
         )
@@ -182,23 +182,23 @@ struct ConnectionTests {
     func closeGently() throws {
         let loop = try EventLoop()
         let request = [UInt8](repeating: 1, count: 8 << 20)
-        var answer: [UInt8] = []
+        var response: [UInt8] = []
         var closes: [LoopError?] = []
         try connectedPair(loop) { client, server in
             server.onRead = { [unowned server] _ in
                 server.write([4, 1, 3])
-                server.closeGently()
+                server.closeGracefully()
             }
             server.onClose = { reason in
                 closes.append(reason)
                 loop.stop()
             }
-            client.onRead = { answer.append(contentsOf: $0) }
+            client.onRead = { response.append(contentsOf: $0) }
             client.onEnd = { client.close() }
             client.write(request)
         }
         run(loop)
-        #expect(answer == [4, 1, 3])
+        #expect(response == [4, 1, 3])
         #expect(closes == [nil])
     }
 
@@ -213,7 +213,7 @@ struct ConnectionTests {
                 closed = true
                 loop.stop()
             }
-            server.closeGently()
+            server.closeGracefully()
         }
         run(loop)
         #expect(closed)
@@ -313,10 +313,10 @@ struct ConnectionTests {
         }
         run(loop)
         let later = try (0..<50).map { _ in try loop.listen(port: 0) { _ in } }
-        for listener in later { #expect(isHeld(port: listener.port)) }
+        for listener in later { #expect(hasListener(port: listener.port)) }
         let port = first.port
         first.close()
-        #expect(!isHeld(port: port), "its connections are there still")
+        #expect(!hasListener(port: port), "its connections are there still")
     }
 
     @Test("a loop that is gone has closed its connections without calling back")
@@ -365,9 +365,9 @@ struct ConnectionTests {
         listener.close()
         loop.timer(afterNanoseconds: 0) { loop.stop() }
         run(loop)
-        let refusal = #expect(throws: LoopError.self) {
+        let rejection = #expect(throws: LoopError.self) {
             try BlockingSocket(port: port, timeoutMilliseconds: 5_000)
         }
-        #expect(refusal?.isRefused == true)
+        #expect(rejection?.isRefused == true)
     }
 }

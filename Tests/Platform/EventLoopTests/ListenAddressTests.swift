@@ -14,9 +14,9 @@ import Testing
 
     @Test("who is let in follows from the address")
     func reach() throws {
-        #expect(ListenAddress.loopback.isLoopback && !ListenAddress.loopback.isEvery)
+        #expect(ListenAddress.loopback.isLoopback && !ListenAddress.loopback.isWildcard)
         #expect(try #require(ListenAddress("127.9.9.9")).isLoopback)
-        #expect(try #require(ListenAddress("0.0.0.0")).isEvery)
+        #expect(try #require(ListenAddress("0.0.0.0")).isWildcard)
         #expect(try !#require(ListenAddress("192.0.2.1")).isLoopback)
     }
 }

@@ -45,7 +45,7 @@ import Topology
     )
     func faults(line: String, message: String) throws {
         let error = #expect(throws: TopologyError.self) { try self.read("regions: [one]\n" + line) }
-        #expect(error?.faults.map(\.message) == [message])
+        #expect(error?.diagnostics.map(\.message) == [message])
     }
 
     @Test("without DAX its ports are free for others") func absent() throws {
@@ -56,11 +56,11 @@ import Topology
     @Test("of faults that overlap each heals alone, and a restart ends only kills by name")
     func holds() throws {
         let nodes = try self.plans().flatMap(\.nodes)
-        var holds = DaxHolds()
+        var holds = DaxProcessFaults()
         holds.add(fault: 1, .killed, region: "one", nodes: ["one-dax-a"])
         holds.add(fault: 2, .stopped, region: "one")
         #expect(nodes.map(holds.effect) == [.killed, .stopped, nil])
-        holds.forgetKills(of: "one-dax-a")
+        holds.clearKills(of: "one-dax-a")
         #expect(nodes.map(holds.effect) == [.stopped, .stopped, nil])
         holds.remove(fault: 2)
         #expect(nodes.map(holds.effect) == [nil, nil, nil])

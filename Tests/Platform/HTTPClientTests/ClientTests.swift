@@ -94,10 +94,10 @@ extension ReceivedResponse {
         }
         let connection = try BlockingConnection(port: server.port, timeoutMilliseconds: 60_000)
         for count in 1...2 {
-            try connection.send(request, 60_000)
+            try connection.send(request, timeoutMilliseconds: 60_000)
             try #require(loop.run { served == count })
             #expect(try connection.receive(60_000)?.text == "call\(count)")
         }
-        #expect(throws: LoopError.self) { try connection.exchange(request, 1) }
+        #expect(throws: LoopError.self) { try connection.exchange(request, timeoutMilliseconds: 1) }
     }
 }

@@ -4,7 +4,7 @@ import RocksStore
 import Testing
 
 /// The text of the error that a body throws.
-private func refusal(_ body: () throws -> Void) -> String {
+private func rejection(_ body: () throws -> Void) -> String {
     do {
         try body()
     } catch {
@@ -33,7 +33,7 @@ struct DirectoryTests {
     @Test("a directory that does not exist is made only when asked")
     func missing() throws {
         let workspace = Workspace()
-        let text = refusal { _ = try workspace.open(create: false) }
+        let text = rejection { _ = try workspace.open(create: false) }
         #expect(text.contains("holds no data of cluster test, node us-east-1-a"), "\(text)")
         #expect(!FileManager.default.fileExists(atPath: workspace.path))
         #expect(try StoreIdentity.read(from: workspace.path) == nil)
@@ -48,7 +48,7 @@ struct DirectoryTests {
             StoreIdentity(cluster: "test", node: "us-east-1-b", incarnation: 1),
             StoreIdentity(cluster: "test", node: "us-east-1-a", incarnation: 2),
         ] {
-            let text = refusal { _ = try workspace.open(other) }
+            let text = rejection { _ = try workspace.open(other) }
             #expect(
                 text.contains("belongs to \(Workspace.identity), and this is \(other)"),
                 "\(text)"
@@ -57,11 +57,11 @@ struct DirectoryTests {
     }
 
     @Test("the charter is kept, and replaced by the next one")
-    func charter() throws {
+    func membership() throws {
         let workspace = Workspace()
         var identity = Workspace.identity
-        for charter in ["one line\n", "region a a-1 a-2\ngone b b-1\n", ""] {
-            identity.charter = charter
+        for membership in ["one line\n", "region a a-1 a-2\ngone b b-1\n", ""] {
+            identity.membership = membership
             try workspace.open(identity).close()
             #expect(try StoreIdentity.read(from: workspace.path) == identity)
         }
@@ -79,7 +79,7 @@ struct DirectoryTests {
             atomically: false,
             encoding: .utf8
         )
-        let text = refusal { _ = try workspace.open() }
+        let text = rejection { _ = try workspace.open() }
         #expect(text.contains("letter.txt"), "\(text)")
         let names = try FileManager.default.contentsOfDirectory(atPath: workspace.path)
         #expect(names == ["letter.txt"])
@@ -97,7 +97,7 @@ struct DirectoryTests {
             atomically: false,
             encoding: .utf8
         )
-        let text = refusal { _ = try workspace.open() }
+        let text = rejection { _ = try workspace.open() }
         #expect(text.contains("\(word) Atoll") && text.contains("format \(format)"), "\(text)")
     }
 
@@ -121,7 +121,7 @@ struct DirectoryTests {
             }
         }
         try whole.prefix(40).write(to: URL(fileURLWithPath: file))
-        #expect(refusal { _ = try workspace.open() }.contains("is damaged"))
+        #expect(rejection { _ = try workspace.open() }.contains("is damaged"))
         try whole.write(to: URL(fileURLWithPath: file))
         _ = try workspace.open()
     }
@@ -131,7 +131,7 @@ struct DirectoryTests {
         let workspace = Workspace()
         _ = try workspace.open()
         try FileManager.default.removeItem(atPath: workspace.path + "/db")
-        let text = refusal { _ = try workspace.open() }
+        let text = rejection { _ = try workspace.open() }
         #expect(text.contains("corrupt") && text.contains("lost its database"), "\(text)")
     }
 
@@ -184,7 +184,7 @@ struct DirectoryTests {
     func inUse() throws {
         let workspace = Workspace()
         let store = try workspace.open()
-        let text = refusal { _ = try workspace.open() }
+        let text = rejection { _ = try workspace.open() }
         #expect(text.contains("is in use by"), "\(text)")
         store.close()
         _ = try workspace.open()

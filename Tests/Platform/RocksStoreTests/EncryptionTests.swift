@@ -98,14 +98,14 @@ struct EncryptionTests {
         try store.commit(turn: 1)
         store.close()
         let part = self.workspace.path + "/part"
-        let whole = try StoreCopy(self.workspace.path + "/db", keys: self.keys)
+        let whole = try RocksCheckpoint(self.workspace.path + "/db", keys: self.keys)
         #expect(try whole.extract([partition], bytesMax: 1_000, to: part))
-        #expect(try StoreCopy(part + "/db", keys: self.keys).get(.item, key) == [2])
+        #expect(try RocksCheckpoint(part + "/db", keys: self.keys).get(.item, key) == [2])
     }
 
     @Test("a segment without a header is empty if it has nothing else, and damaged otherwise")
     func segments() throws {
-        let files = MemoryFiles()
+        let files = MemorySegmentFiles()
         func segments() -> EncryptedSegments { EncryptedSegments(files, self.keys, isSynced: true) }
         files.create(1, bytes: 1 << 16)
         #expect(try segments().read(1, at: 0, count: 3) == [])

@@ -42,7 +42,7 @@ struct JournalDirectoryTests {
         }
         items.crash()
         let again = try Self.storage(workspace.path, items)
-        #expect(again.journal.facts(of: Self.group)?.last.index == LogIndex(3_000))
+        #expect(again.journal.metadata(of: Self.group)?.last.index == LogIndex(3_000))
         let first = LogIndex(1)
         let entries = try again.journal.entries(
             Self.group,
@@ -78,6 +78,6 @@ struct JournalDirectoryTests {
         #expect(throws: StoreError.self) { try storage.commit(sync: true) }
         try disk.grow()
         try storage.commit(sync: true)
-        #expect(storage.journal.facts(of: Self.group)?.last.index == LogIndex(index))
+        #expect(storage.journal.metadata(of: Self.group)?.last.index == LogIndex(index))
     }
 }

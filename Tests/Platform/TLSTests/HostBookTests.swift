@@ -14,7 +14,7 @@ struct HostBookTests {
         }
         let port = try #require(free)
         let key = [UInt8](repeating: 7, count: 32)
-        loop.hostBook = try HostBook(hosts: [port: host], listensAt: .loopback, key: key)
+        loop.hostDirectory = try HostDirectory(hosts: [port: host], listensAt: .loopback, key: key)
         return (loop, port)
     }
 
@@ -30,7 +30,7 @@ struct HostBookTests {
         var heard: [UInt8] = []
         loop.connect(port: port) { result in
             guard let connection = try? result.get() else { return loop.stop() }
-            #expect(connection.distance != nil)
+            #expect(connection.minRoundTrip != nil)
             connection.onRead = {
                 heard += $0
                 if heard.count == message.count { loop.stop() }
@@ -49,13 +49,13 @@ struct HostBookTests {
         let (loop, port) = try Self.loop(host: "127.0.0.1")
         _ = try loop.listen(port: port) { _ in Issue.record("a stranger was let in") }
         let other = [UInt8](repeating: 8, count: 32)
-        loop.hostBook = try HostBook(hosts: [port: "127.0.0.1"], listensAt: .loopback, key: other)
+        loop.hostDirectory = try HostDirectory(hosts: [port: "127.0.0.1"], listensAt: .loopback, key: other)
         var failure: LoopError?
         loop.connect(port: port) { result in
             if case .failure(let error) = result { failure = error }
             loop.stop()
         }
         loop.run()
-        #expect(failure?.isOfOtherKey == true, "\(String(describing: failure))")
+        #expect(failure?.isKeyMismatch == true, "\(String(describing: failure))")
     }
 }

@@ -39,7 +39,7 @@ struct PeerTests {
         }
         loop.connect(port: listener.port) { result in
             guard let connection = try? result.get() else { return loop.stop() }
-            loop.shakeHands(on: connection, ours, patience: 60_000_000_000) { stream in
+            loop.performHandshake(on: connection, ours, timeout: 60_000_000_000) { stream in
                 guard let stream else { return loop.stop() }
                 outcome.isEstablished = true
                 connection.onRead = { _ in }
@@ -47,12 +47,12 @@ struct PeerTests {
                 stream.write { $0 += Self.message }
             }
         }
-        let patience = loop.timer(afterNanoseconds: 30_000_000_000) {
+        let timeout = loop.timer(afterNanoseconds: 30_000_000_000) {
             Issue.record("neither side has given up")
             loop.stop()
         }
         loop.run()
-        patience.cancel()
+        timeout.cancel()
         listener.close()
         return outcome
     }

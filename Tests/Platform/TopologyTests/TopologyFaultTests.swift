@@ -21,7 +21,7 @@ struct TopologyFaultTests {
             _ = try read(text, path: "x.yaml")
             return []
         } catch {
-            return error.faults.map { String($0.description.dropFirst("x.yaml:".count)) }
+            return error.diagnostics.map { String($0.description.dropFirst("x.yaml:".count)) }
         }
     }
 
@@ -52,7 +52,7 @@ struct TopologyFaultTests {
     func bounded() {
         let text = (0..<500).map { "key\($0): 1\n" }.joined()
         let faults = Self.faults(text)
-        #expect(faults.count == TopologyLimits.faultsMax + 1)
+        #expect(faults.count == TopologyLimits.errorsMax + 1)
         #expect(faults.last == " more errors follow; fix these first")
     }
 

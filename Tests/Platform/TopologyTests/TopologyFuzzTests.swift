@@ -97,8 +97,8 @@ struct TopologyFuzzTests {
                 #expect(topology.nodes.count >= topology.replicationFactor)
             } catch {
                 let isSound =
-                    !error.faults.isEmpty && error.faults.count <= TopologyLimits.faultsMax + 1
-                    && error.faults.allSatisfy { !$0.message.contains("\n") }
+                    !error.diagnostics.isEmpty && error.diagnostics.count <= TopologyLimits.errorsMax + 1
+                    && error.diagnostics.allSatisfy { !$0.message.contains("\n") }
                 if !isSound { Issue.record("seed \(seed) input \(number): \(error)") }
             }
         }

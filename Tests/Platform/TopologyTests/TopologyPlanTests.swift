@@ -5,15 +5,15 @@ import Topology
 /// A cluster that has served, and whose plans are carried out at once.
 private struct Cluster {
     var file: Topology
-    var charter: Charter
+    var membership: ClusterMembership
     var tables: [String: [String: [String]]] = [:]
-    var strong: [Holdings.Strong] = []
+    var strong: [RegionTableInventory.MRSCTable] = []
 
     init(_ text: String) throws {
         self.file = try Self.read(text)
-        self.charter = Charter(founding: self.file, cluster: "c")
+        self.membership = ClusterMembership(bootstrapping: self.file, cluster: "c")
         for region in self.file.regions {
-            self.charter.settle(region.name)
+            self.membership.markEstablished(region.name)
             self.tables[region.name] = [:]
         }
     }
@@ -23,21 +23,21 @@ private struct Cluster {
         return try Topology(yaml: Array(whole.utf8), path: "t.yaml")
     }
 
-    var topology: Topology { self.file.numbered(by: self.charter) }
+    var topology: Topology { self.file.applying(self.membership) }
 
     func adding(_ count: Int = 1, to region: String = "us", zone: String? = nil) -> TopologyPlan {
-        TopologyPlan(adding: count, to: region, zone: zone, self.topology, self.charter)
+        TopologyPlan(adding: count, to: region, zone: zone, self.topology, self.membership)
     }
 
     func removing(_ node: String, isReplaced: Bool = false) -> TopologyPlan {
-        TopologyPlan(removing: node, isReplaced: isReplaced, self.topology, self.charter)
+        TopologyPlan(removing: node, isReplaced: isReplaced, self.topology, self.membership)
     }
 
     func plan(_ text: String, nodes: TopologyPlan.NodeScope = .all) throws -> TopologyPlan {
-        let holdings = Holdings(self.tables, strong: self.strong)
+        let holdings = RegionTableInventory(self.tables, strong: self.strong)
         return TopologyPlan(
             try Self.read(text),
-            self.charter,
+            self.membership,
             running: self.file,
             holdings,
             nodes: nodes
@@ -45,25 +45,25 @@ private struct Cluster {
     }
 
     mutating func begin(_ plan: TopologyPlan) {
-        #expect(plan.refusals == [] && plan.charter.continues(self.charter))
-        #expect(Charter(text: plan.charter.text) == plan.charter)
-        self.charter = plan.charter
+        #expect(plan.rejections == [] && plan.membership.descends(from: self.membership))
+        #expect(ClusterMembership(text: plan.membership.text) == plan.membership)
+        self.membership = plan.membership
     }
 
     mutating func finish(_ plan: TopologyPlan) {
         self.begin(plan)
-        for node in self.charter.nodes where !node.isGone {
-            self.charter.set(node.name, node.stays ? .member : .gone)
+        for node in self.membership.nodes where !node.isGone {
+            self.membership.setState(of: node.name, to: node.stays ? .member : .gone)
         }
     }
 }
 
 extension TopologyPlan {
     fileprivate var rows: [String] {
-        self.differences.map { "\($0.subject): \($0.now), \($0.wished)" }
+        self.differences.map { "\($0.subject): \($0.current), \($0.desired)" }
     }
     fileprivate var steps: String { self.differences.map(\.steps).joined(separator: "; ") }
-    fileprivate var reasons: String { self.refusals.map(\.reason).joined(separator: "; ") }
+    fileprivate var reasons: String { self.rejections.map(\.reason).joined(separator: "; ") }
 }
 
 @Suite("Plans: what it takes to make a cluster what somebody wishes")
@@ -79,7 +79,7 @@ struct TopologyPlanTests {
         cluster.begin(plan)
         #expect(Array(cluster.topology.nodes.prefix(6)) == before)
         #expect(cluster.topology.node(named: "us-a3")?.clientPort == 8109)
-        #expect(cluster.charter.layout.members.map(\.isFounder).count { $0 } == 6)
+        #expect(cluster.membership.layout.members.map(\.isInitialMember).count { $0 } == 6)
         let small = try Cluster("regions: [{name: us, nodes: 1}]\nreplication-factor: 1")
         #expect(small.adding(2).steps == "us-b joins, us-c joins")
     }
@@ -100,13 +100,13 @@ struct TopologyPlanTests {
     @Test("a later node takes the name and the ports of one that is gone, and never its number")
     func namesakes() throws {
         var cluster = try Cluster("regions: [{name: us, nodes: 4}]")
-        let origin = cluster.charter.origin
+        let origin = cluster.membership.origin
         cluster.finish(cluster.removing("us-a"))
         #expect(cluster.topology.nodes(matching: "all")?.count == 3)
         cluster.finish(cluster.adding(zone: "a"))
-        #expect(cluster.charter.id(ofNode: "us-a") == 4 && cluster.charter.nodeNames[0] == "us-a#0")
+        #expect(cluster.membership.id(ofNode: "us-a") == 4 && cluster.membership.nodeNames[0] == "us-a#0")
         #expect(cluster.topology.nodes.map(\.peerPort) == [0, 8201, 8202, 8203, 8200])
-        #expect(cluster.charter.origin == origin)
+        #expect(cluster.membership.origin == origin)
     }
 
     @Test("a replacement takes the places of the old node, and no later one takes them too")
@@ -116,7 +116,7 @@ struct TopologyPlanTests {
         #expect(plan.steps == "us-b leaves, us-b2 joins")
         cluster.finish(plan)
         cluster.finish(cluster.adding(zone: "b"))
-        let ring = cluster.charter.ringMembers(of: "us", [.member])
+        let ring = cluster.membership.ringMembers(of: "us", in: [.member])
         #expect(ring.map(\.name) == ["us-a", "us-c", "us-b", "us-b2"])
     }
 
@@ -133,14 +133,14 @@ struct TopologyPlanTests {
         var cluster = try Cluster("regions: [{name: us, nodes: 4}]")
         cluster.begin(try cluster.plan("regions: [{name: us, nodes: 4, zones: [a, b, d]}]"))
         for _ in 0..<2 {
-            cluster.charter.abandon("us-d")
-            let staying = cluster.charter.nodes.filter(\.stays).map(\.name)
+            cluster.membership.abortJoin("us-d")
+            let staying = cluster.membership.nodes.filter(\.stays).map(\.name)
             #expect(staying.sorted() == ["us-a", "us-a2", "us-b", "us-c"])
         }
     }
 
     @Test("what copies, zones or limits forbid is refused")
-    func refusals() throws {
+    func rejections() throws {
         var cluster = try Cluster("regions: [us]")
         #expect(cluster.removing("us-a").reasons.contains("2 nodes, and replication-factor is 3"))
         #expect(cluster.removing("us-x").reasons == "there is no node us-x")
@@ -149,9 +149,9 @@ struct TopologyPlanTests {
             cluster.adding(TopologyLimits.nodesPerRegionMax - 2).reasons.contains("the limit is")
         )
         cluster.begin(cluster.adding())
-        #expect(cluster.removing("us-a").refusals.count == 1, "who is still joining holds nothing")
-        cluster.charter.set("us-a2", .member)
-        #expect(cluster.removing("us-a").refusals == [])
+        #expect(cluster.removing("us-a").rejections.count == 1, "who is still joining holds nothing")
+        cluster.membership.setState(of: "us-a2", to: .member)
+        #expect(cluster.removing("us-a").rejections == [])
         #expect(cluster.removing("us-b").reasons.contains("last node of zone b"))
     }
 
@@ -164,7 +164,7 @@ struct TopologyPlanTests {
         #expect(try cluster.plan("regions: [us, eu]").steps == "us-a2 leaves")
         let edited = "regions: [us, {name: eu, zones: [a, b, d]}]"
         #expect(try cluster.plan(edited, nodes: .edited).steps == "eu-c leaves, eu-d joins")
-        #expect(try cluster.plan(edited, nodes: .none).charter == cluster.charter)
+        #expect(try cluster.plan(edited, nodes: .none).membership == cluster.membership)
     }
 
     @Test("a new region gets the tables that all have; one that leaves takes none with it")
@@ -177,10 +177,10 @@ struct TopologyPlanTests {
         ]
         #expect(try cluster.plan("regions: [us, eu, ap, sa]").steps == "joins; gets table all")
         #expect(try cluster.plan("regions: [us, eu]").reasons.hasPrefix("ap has table own,"))
-        #expect(try cluster.plan("regions: [ap]").refusals.count == 2)
+        #expect(try cluster.plan("regions: [ap]").rejections.count == 2)
         cluster.begin(try cluster.plan("regions: [us, ap]"))
-        #expect(cluster.charter.regions[1].standing == .leaving && cluster.charter.isChanging)
-        #expect(try !cluster.plan("regions: [us, eu, ap]").charter.isChanging)
+        #expect(cluster.membership.regions[1].state == .leaving && cluster.membership.isChanging)
+        #expect(try !cluster.plan("regions: [us, eu, ap]").membership.isChanging)
         cluster.tables["ap"] = nil
         #expect(try cluster.plan("regions: [us]").reasons.hasPrefix("cannot list the tables of ap"))
     }
@@ -189,7 +189,7 @@ struct TopologyPlanTests {
     func newRegions() throws {
         var cluster = try Cluster("regions: [us]")
         cluster.begin(try cluster.plan("regions: [us, eu]"))
-        #expect(cluster.charter.regions[1].standing == .new)
+        #expect(cluster.membership.regions[1].state == .new)
         let unheard = try cluster.plan("regions: [us]")
         #expect(unheard.reasons.hasPrefix("cannot list the tables of eu"))
         cluster.tables["eu"] = ["own": []]
@@ -197,10 +197,10 @@ struct TopologyPlanTests {
         #expect(holding.reasons.hasPrefix("eu has table own,"))
         cluster.tables["eu"] = ["both": ["eu", "us"]]
         let sharing = try cluster.plan("regions: [us]")
-        #expect(sharing.refusals.isEmpty && sharing.charter.regions[1].standing == .leaving)
+        #expect(sharing.rejections.isEmpty && sharing.membership.regions[1].state == .leaving)
         cluster.tables["eu"] = [String: [String]]()
         let empty = try cluster.plan("regions: [us]")
-        #expect(empty.refusals.isEmpty && empty.charter.regions[1].standing == .gone)
+        #expect(empty.rejections.isEmpty && empty.membership.regions[1].state == .gone)
     }
 
     @Test("links, clocks and settings are told as the file has them")
@@ -224,7 +224,7 @@ struct TopologyPlanTests {
                 "partitions-per-table: 4, 8",
             ]
         )
-        #expect(plan.refusals == [] && plan.charter == cluster.charter)
+        #expect(plan.rejections == [] && plan.membership == cluster.membership)
     }
 
     @Test(
@@ -247,6 +247,6 @@ struct TopologyPlanTests {
     )
     func keys(line: String, isLive: Bool) throws {
         let plan = try Cluster("regions: [us, eu]").plan("regions: [us, eu]\n" + line)
-        #expect(plan.differences.count == 1 && plan.refusals.isEmpty == isLive)
+        #expect(plan.differences.count == 1 && plan.rejections.isEmpty == isLive)
     }
 }

@@ -32,7 +32,7 @@ struct TopologyTests {
         #expect(topology.nodes.count == nodes)
         #expect(topology.replicationFactor == factor)
         #expect(topology.durability == (name == "three-hosts" ? .disk : .process))
-        #expect(topology.stamps == .hybrid)
+        #expect(topology.timestamps == .hybrid)
         #expect(topology.partitionsPerTable == (name == "throttled" ? 8 : 4))
         #expect(topology.tables.eventualReads == .any)
         #expect(topology.region(topology.defaultRegion).name == "us-east-1")
@@ -100,7 +100,7 @@ struct TopologyTests {
         #expect(topology.nodes(matching: "us-east-1/a") == [NodeID(0), NodeID(2)])
         #expect(topology.nodes(matching: "us-east-1-a2") == [NodeID(2)])
         #expect(topology.nodes(matching: "us-east-1-c") == nil)
-        for word in topology.selectorWords { #expect(topology.nodes(matching: word) != nil) }
+        for word in topology.selectorNames { #expect(topology.nodes(matching: word) != nil) }
     }
 
     // MARK: Network
@@ -248,7 +248,7 @@ struct TopologyTests {
         #expect(topology.replicationFactor == 2)
         #expect(topology.partitionsPerTable == 16)
         #expect(topology.durability == .disk)
-        #expect(topology.stamps == .wall)
+        #expect(topology.timestamps == .wall)
         #expect(topology.tables.eventualReads == .leader)
         #expect(topology.defaultRegion == RegionID(1))
         #expect(topology.gatewayPort == 9000)

@@ -20,7 +20,7 @@ import Tracing
     func share(millionths: UInt32, ofThousand: Int) throws {
         var settings = try #require(TraceSettings(address: "http://localhost:4318"))
         settings.millionths = millionths
-        #expect((0..<1_000).count { settings.samples(UInt128($0 * 1_000)) } == ofThousand)
+        #expect((0..<1_000).count { settings.shouldSample(UInt128($0 * 1_000)) } == ofThousand)
     }
 
     @Test func eachSpanIsCountedOnce() {
@@ -30,7 +30,7 @@ import Tracing
         for (first, lost) in [(0, 0), (2, 1), (4, .max)] as [(UInt8, UInt64)] {
             let batch = queue.next()
             #expect(batch?.members.first == first)
-            queue.settle(lost: lost)
+            queue.completeBatch(lost: lost)
         }
         #expect((queue.waiting, queue.sent, queue.dropped) == (0, 3, 4))
         let rest = queue.next()
@@ -44,7 +44,7 @@ import Tracing
         queue.add([2])
         let again = queue.next()
         #expect(again == first)
-        queue.settle(lost: 0)
+        queue.completeBatch(lost: 0)
         let second = queue.next()
         #expect(second?.members == [2])
     }
@@ -63,9 +63,9 @@ import Tracing
             (503, "busy", "503", true),
         ] as [(Int, String, String?, Bool)]
     )
-    func answers(status: Int, body: String, error: String?, isFailure: Bool) {
+    func responses(status: Int, body: String, error: String?, isFailure: Bool) {
         var span = Span("a", .server, id: 1, under: TraceContext(trace: 1, span: 0), at: 0)
-        span.answered(status: status, body: Array(body.utf8)[...])
+        span.recordResponse(status: status, body: Array(body.utf8)[...])
         #expect(span.attributes.first { $0.key == "error.type" }?.value == error.map { .text($0) })
         #expect((span.failure != nil) == isFailure)
     }
@@ -75,6 +75,6 @@ import Tracing
             as [([UInt8], UInt64)]
     )
     func rejected(response: [UInt8], count: UInt64) {
-        #expect(OTLP.rejected(in: response) == count)
+        #expect(OTLP.rejectedCount(in: response) == count)
     }
 }

@@ -16,10 +16,10 @@ import Topology
         let text = "regions: [us-east-1, eu-west-1]\nnetwork: {latency: none}\n"
         let topology = try Topology(yaml: Array(text.utf8), path: "t.yaml")
         let directory = ClusterDirectory(path: "/tmp/atoll-faults-\(UUID().uuidString)")
-        let lock = try DirectoryLock.take(directory) { "" }
+        let lock = try DirectoryLock.acquire(directory) { "" }
         defer { lock.release() }
-        let reader = DataReader(charter: { _ in nil }, catalog: { _, _ in (0, []) })
-        let admission = try Admission(
+        let reader = DataReader(membership: { _ in nil }, catalog: { _, _ in (0, []) })
+        let admission = try StartupPlan(
             topology,
             cluster: "alone",
             in: directory,
@@ -27,7 +27,7 @@ import Topology
             renewed: [],
             reader
         )
-        let parser = ArgumentParser(commands: CommandSpec.all(in: "up: start a cluster"))
+        let parser = ArgumentParser(commands: CommandSpec.parse("up: start a cluster"))
         guard case .run(let command) = try parser.parse(["up"]) else { throw CancellationError() }
         let options = SupervisorOptions(
             cluster: "alone",

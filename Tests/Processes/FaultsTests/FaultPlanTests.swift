@@ -129,11 +129,11 @@ import Topology
         var plan = self.plan
         plan.add(fault: 1, .killed, nodes: [0, 1])
         plan.add(fault: 2, .killed, nodes: [0])
-        plan.add(fault: 2, endpoint: 0, EndpointEffect(refuses: true))
-        plan.forgetKills(of: 0)
+        plan.add(fault: 2, endpoint: 0, EndpointEffect(rejects: true))
+        plan.clearKills(of: 0)
         #expect((0..<2).map(plan.process) == [nil, .killed])
         #expect(plan.faults == [1, 2])
-        plan.forgetKills(of: 1)
+        plan.clearKills(of: 1)
         #expect(plan.faults == [2], "the endpoint still refuses")
     }
 
@@ -141,7 +141,7 @@ import Topology
     func holds() {
         var plan = self.plan
         plan.add(fault: 1, .killed, nodes: [0])
-        #expect(plan.holds(fault: 1) && !plan.holds(fault: 2))
+        #expect(plan.contains(fault: 1) && !plan.contains(fault: 2))
     }
 
     @Test("a silent endpoint delivers writes only if every silencing fault says so")
@@ -182,10 +182,10 @@ import Topology
     func endpoints() {
         var plan = self.plan
         plan.add(fault: 1, endpoint: 2, EndpointEffect(error: "503", latency: 10))
-        plan.add(fault: 2, endpoint: 2, EndpointEffect(refuses: true, error: "500", latency: 5))
+        plan.add(fault: 2, endpoint: 2, EndpointEffect(rejects: true, error: "500", latency: 5))
         #expect(
             plan.endpoint(of: 2)
-                == EndpointEffect(refuses: true, error: "500", latency: 15)
+                == EndpointEffect(rejects: true, error: "500", latency: 15)
         )
         plan.remove(fault: 2)
         #expect(plan.endpoint(of: 2) == EndpointEffect(error: "503", latency: 10))
@@ -302,14 +302,14 @@ import Topology
         }
         let good = reading(120_000_000, 120_200_000, expected)
         #expect(good.driftPPM == 400)
-        #expect(good.fits(expected))
+        #expect(good.matches(expected))
         #expect(good.text == "+120.2 ms, drift 400 ppm")
-        #expect(!reading(120_000_000, 120_000_000, expected).fits(expected), "it stands still")
-        #expect(!reading(20_000_000, 20_200_000, expected).fits(expected), "the offset is wrong")
-        #expect(!reading(120_000_000, 120_200_000, .exact).fits(expected), "not its own")
+        #expect(!reading(120_000_000, 120_000_000, expected).matches(expected), "it stands still")
+        #expect(!reading(20_000_000, 20_200_000, expected).matches(expected), "the offset is wrong")
+        #expect(!reading(120_000_000, 120_200_000, .exact).matches(expected), "not its own")
         let right = ClockSettings.exact
-        #expect(reading(-3_000, 1_000, right).fits(right))
-        #expect(!reading(0, 100_000, right).fits(right), "it drifts, whatever it says")
+        #expect(reading(-3_000, 1_000, right).matches(right))
+        #expect(!reading(0, 100_000, right).matches(right), "it drifts, whatever it says")
     }
 
     @Test("with loss or a narrow link a probe may be late but never early")

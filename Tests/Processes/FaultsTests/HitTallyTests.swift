@@ -24,7 +24,7 @@ import Testing
 
     @Test("silence is unknown until the process responds") func silence() {
         var tally = HitTally()
-        tally.doubt(self.gateway, ids: ["f1"])
+        tally.markUnconfirmed(self.gateway, ids: ["f1"])
         #expect(tally.report(hasEnded: false).hitCount == nil)
         tally.refresh(self.gateway, rules: [self.status("f1", hits: 2)])
         #expect(tally.report(hasEnded: false).hitCount == 2)

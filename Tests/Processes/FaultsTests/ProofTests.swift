@@ -26,7 +26,7 @@ import Topology
         let old = LinkExpectation(forward: former, backward: self.plain)
         let expectation = LinkExpectation(forward: new, backward: self.plain, former: former)
         #expect(expectation.accepts(after), "it is as it should be")
-        return expectation.tells(after, after: old)
+        return expectation.showsChange(after, from: old)
     }
 
     @Test("a cut, unless the link was already cut")
@@ -75,31 +75,31 @@ import Topology
 
     @Test("an endpoint's misbehaviour, unless a client would have met the same before")
     func endpoints() {
-        func answer(_ status: Int, _ milliseconds: UInt64) -> HTTPResult {
-            .success(HTTPAnswer(status: status, body: [], elapsed: milliseconds * 1_000_000))
+        func respond(_ status: Int, _ milliseconds: UInt64) -> HTTPResult {
+            .success(HTTPClientResponse(status: status, body: [], elapsed: milliseconds * 1_000_000))
         }
         let silent = EndpointEffect(isSilent: true)
         let slow = EndpointEffect(latency: .seconds(1))
-        let well = EndpointLook(answer(200, 1), under: .none)
-        let hung = EndpointLook(.failure(.timedOut), under: .none)
-        let silenced = EndpointLook(.failure(.timedOut), under: silent)
-        let late = EndpointLook(answer(200, 1_001), under: slow)
-        let both = EndpointLook(answer(200, 2_001), under: EndpointEffect(latency: .seconds(2)))
+        let well = EndpointProbeResult(respond(200, 1), under: .none)
+        let hung = EndpointProbeResult(.failure(.timedOut), under: .none)
+        let silenced = EndpointProbeResult(.failure(.timedOut), under: silent)
+        let late = EndpointProbeResult(respond(200, 1_001), under: slow)
+        let both = EndpointProbeResult(respond(200, 2_001), under: EndpointEffect(latency: .seconds(2)))
         #expect([well, silenced, late, both].allSatisfy(\.isAsExpected) && !hung.isAsExpected)
-        #expect(silenced.tells(after: .none) && well.tells(after: silent))
-        #expect(late.tells(after: .none) && well.tells(after: slow) && both.tells(after: slow))
-        #expect(!silenced.tells(after: silent) && !late.tells(after: slow))
+        #expect(silenced.showsChange(from: .none) && well.showsChange(from: silent))
+        #expect(late.showsChange(from: .none) && well.showsChange(from: slow) && both.showsChange(from: slow))
+        #expect(!silenced.showsChange(from: silent) && !late.showsChange(from: slow))
     }
 
     @Test("a clock, if it was not as right before")
     func clocks() {
         let right = ClockReading(error: 1_000, driftPPM: 0, settings: .exact)
         #expect(
-            right.shows(ClockSettings(offsetNanoseconds: 1_000_000)),
+            right.measurementMatches(ClockSettings(offsetNanoseconds: 1_000_000)),
             "two milliseconds are noise"
         )
-        #expect(!right.shows(ClockSettings(offsetNanoseconds: 5_000_000)))
-        #expect(!right.shows(ClockSettings(driftPPM: 400)))
+        #expect(!right.measurementMatches(ClockSettings(offsetNanoseconds: 5_000_000)))
+        #expect(!right.measurementMatches(ClockSettings(driftPPM: 400)))
     }
 
     @Test("what is wrong is not called unproved")

@@ -26,8 +26,8 @@ private struct Pair {
         var probe = LinkProbe(roundTrips: [], lost: 0, arrived: 0)
         for number in 0..<5 {
             let sentAt = self.now + .milliseconds(5 * UInt64(number))
-            guard let arrivedAt = self.there.delivery(sentAt: sentAt, size: Self.frameBytes),
-                let returnedAt = self.back.delivery(sentAt: arrivedAt, size: Self.frameBytes)
+            guard let arrivedAt = self.there.deliveryTime(sentAt: sentAt, size: Self.frameBytes),
+                let returnedAt = self.back.deliveryTime(sentAt: arrivedAt, size: Self.frameBytes)
             else { continue }
             if arrivedAt <= end { probe.arrived = (probe.arrived ?? 0) + 1 }
             guard returnedAt <= end else { continue }
@@ -60,10 +60,10 @@ private struct Pair {
         span: Nanoseconds
     ) -> BurstMeter {
         var meter = BurstMeter()
-        let end = self.now + span + expectation.burstPatience
+        let end = self.now + span + expectation.burstTimeout
         for number in 0..<frames {
             let sentAt = self.now + span * UInt64(number) / UInt64(frames)
-            guard let at = self.there.delivery(sentAt: sentAt, size: size), at <= end else {
+            guard let at = self.there.deliveryTime(sentAt: sentAt, size: size), at <= end else {
                 continue
             }
             meter.add(.init(sentAt: sentAt, arrivedAt: at, bytes: size))
@@ -125,7 +125,7 @@ private struct Pair {
             let after = pair.probe(injected)
             #expect(pair.now.since(start) <= .seconds(35), "a command waits for it")
             accepted += injected.accepts(after) ? 1 : 0
-            told += injected.tells(after, after: former) ? 1 : 0
+            told += injected.showsChange(after, from: former) ? 1 : 0
             pair.change(to: plain)
             let end = pair.probe(healed)
             #expect(healed.accepts(end), "seed \(seed): \(end.text)")
@@ -138,7 +138,7 @@ private struct Pair {
     func text() {
         var probe = LinkProbe(roundTrips: [], lost: 5, arrived: 0)
         #expect(probe.text == "nothing arrives (5 lost)")
-        probe.patience = LinkExpectation.patienceMax
+        probe.timeout = LinkExpectation.timeoutMax
         #expect(probe.text == "nothing within 10.0 s")
         probe.roundTrips = [4_000_000, 4_100_000]
         #expect(probe.text == "round trip 4100.0 ms, 5 delayed")

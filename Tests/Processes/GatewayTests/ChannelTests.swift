@@ -12,7 +12,7 @@ import Testing
 /// A gateway in front of real client ports, whose operations a test answers.
 private final class Cluster {
     let loop: EventLoop
-    private(set) var fronts: [ClientFront] = []
+    private(set) var fronts: [NodeHTTPServer] = []
     private(set) var gateway: Gateway?
     /// Each operation, with the node that received it.
     private(set) var received: [(node: Int, id: RequestID)] = []
@@ -20,12 +20,12 @@ private final class Cluster {
     init(nodes: Int) throws {
         self.loop = try EventLoop()
         for node in 0..<nodes {
-            let front = ClientFront(
+            let front = NodeHTTPServer(
                 loop: self.loop,
                 seed: 1,
                 endpoint: ServiceEndpoint(region: "us-east-1"),
                 bytesRead: { 0 },
-                hearing: { .byAll },
+                reachability: { .byAll },
                 onOperation: { [weak self] _, id in self?.received.append((node, id)) },
                 onControl: { _ in Issue.record("a control request reached the node") }
             )
@@ -68,9 +68,9 @@ private final class Cluster {
         return client
     }
 
-    func answer(_ request: (node: Int, id: RequestID), status: UInt16 = 200, _ body: String) {
-        let answer = Answer.relayed(status: status, fields: [], body: Array(body.utf8))
-        self.fronts[request.node].answer(request.id, answer)
+    func respond(_ request: (node: Int, id: RequestID), status: UInt16 = 200, _ body: String) {
+        let response = OperationOutcome.relayed(status: status, fields: [], body: Array(body.utf8))
+        self.fronts[request.node].respond(to: request.id, with: response)
     }
 
     /// Completes one request and returns the node that received it.
@@ -85,8 +85,8 @@ private final class Cluster {
         let client = try self.send(operation, body)
         let request = try #require(self.received.last)
         inspect(request.node, request.id)
-        self.answer(request, "{}")
-        try #require(self.loop.run { client.answers.count == 1 })
+        self.respond(request, "{}")
+        try #require(self.loop.run { client.responses.count == 1 })
         client.tcp?.abort()
         return request.node
     }
@@ -108,11 +108,11 @@ private func hint(_ tokens: ClosedRange<UInt64>, attribute: String = "pk") -> Le
         // One response is longer than a read, and one is an error.
         let bodies = (0..<5).map { String(repeating: "\($0)", count: $0 == 2 ? 300_000 : 10) }
         for (request, index) in zip(cluster.received.suffix(5), 0..<5).reversed() {
-            cluster.answer(request, status: index == 3 ? 400 : 200, bodies[index])
+            cluster.respond(request, status: index == 3 ? 400 : 200, bodies[index])
         }
-        try #require(cluster.loop.run { clients.allSatisfy { $0.answers.count == 1 } })
-        #expect(clients.map { $0.answers[0].body } == bodies)
-        #expect(clients.map { $0.answers[0].status } == [200, 200, 200, 400, 200])
+        try #require(cluster.loop.run { clients.allSatisfy { $0.responses.count == 1 } })
+        #expect(clients.map { $0.responses[0].body } == bodies)
+        #expect(clients.map { $0.responses[0].status } == [200, 200, 200, 400, 200])
     }
 
     @Test("after a hint, writes and strong reads go to the leader, and other reads to all nodes")
@@ -183,17 +183,17 @@ private func hint(_ tokens: ClosedRange<UInt64>, attribute: String = "pk") -> Le
                 let body = #"{"TableName":"\#(table)","Item":{"a":{"L":[]},"pk":\#(value)}}"#
                 return Array(body.utf8).withUnsafeBytes { cache.leader(ofBody: $0, isRead: false) }
             }
-            cache.learn(hint(token + 1...UInt64.max), node: 0)
-            cache.learn(hint(0...token - 1), node: 1)
+            cache.record(hint(token + 1...UInt64.max), node: 0)
+            cache.record(hint(0...token - 1), node: 1)
             #expect(leader() == nil)
-            cache.learn(hint(token...token), node: 2)
+            cache.record(hint(token...token), node: 2)
             #expect(leader() == 2)
             #expect(leader("other") == nil)
             // A merge replaces the ranges that it covers.
-            cache.learn(hint(1...UInt64.max), node: 3)
+            cache.record(hint(1...UInt64.max), node: 3)
             #expect(leader() == 3)
             // The table was created again with another key.
-            cache.learn(hint(0...UInt64.max, attribute: "id"), node: 4)
+            cache.record(hint(0...UInt64.max, attribute: "id"), node: 4)
             #expect(leader() == nil)
         }
     }
@@ -203,17 +203,17 @@ private func hint(_ tokens: ClosedRange<UInt64>, attribute: String = "pk") -> Le
             $0.usesChannels = true
             ($0.suspectAfter, $0.downAfter) = (600_000_000_000, 600_000_000_000)
         }
-        var refusals = 0
+        var rejections = 0
         world.east[0].responder = { operation, body in
-            if operation.isEmpty { refusals += 1 }
+            if operation.isEmpty { rejections += 1 }
             return .init(operation.isEmpty ? 404 : 200, String(decoding: body, as: UTF8.self))
         }
         let client = world.client()
         client.send(body: "1")
-        try #require(world.wait { refusals > 0 && client.answers.count == 1 })
+        try #require(world.wait { rejections > 0 && client.responses.count == 1 })
         for body in ["2", "3"] { client.send(body: body) }
-        try #require(world.wait { client.answers.count == 3 })
-        #expect(client.answers.map(\.body) == ["1", "2", "3"])
+        try #require(world.wait { client.responses.count == 3 })
+        #expect(client.responses.map(\.body) == ["1", "2", "3"])
     }
 
     @Test("requests on a channel that breaks get 500, and are not sent again") func lost() throws {
@@ -230,12 +230,12 @@ private func hint(_ tokens: ClosedRange<UInt64>, attribute: String = "pk") -> Le
         let client = world.client()
         for count in 1...1_000 where frames == 0 {
             client.send()
-            try #require(world.wait { frames > 0 || client.answers.count == count })
+            try #require(world.wait { frames > 0 || client.responses.count == count })
         }
-        let (answers, requests) = (client.answers.count, world.east[0].requests)
+        let (responses, requests) = (client.responses.count, world.east[0].requests)
         for channel in channels { channel.abort() }
-        try #require(world.wait { client.answers.count > answers })
-        #expect(client.answers.last?.status == 500)
+        try #require(world.wait { client.responses.count > responses })
+        #expect(client.responses.last?.status == 500)
         #expect(world.east[0].requests == requests)
     }
 }

@@ -11,8 +11,8 @@ import Testing
     @Test("a request that does not become whole ends its connection, a silent one stays")
     func unfinished() throws {
         let world = try World { limits in
-            limits.patience.request = 30_000_000
-            limits.patience.sweepInterval = 5_000_000
+            limits.timeouts.request = 30_000_000
+            limits.timeouts.sweepInterval = 5_000_000
         }
         let silent = world.client()
         let halfHead = world.client()
@@ -20,19 +20,19 @@ import Testing
         halfHead.send(Array("POST / HTTP/1.1\r\nHost:".utf8))
         halfBody.send(Array("POST / HTTP/1.1\r\nHost: h\r\nContent-Length: 2\r\n\r\n{".utf8))
         #expect(world.wait { halfHead.isClosed && halfBody.isClosed })
-        #expect(halfHead.answers.isEmpty && halfBody.answers.isEmpty)
+        #expect(halfHead.responses.isEmpty && halfBody.responses.isEmpty)
         #expect(!silent.isClosed)
         silent.send()
-        #expect(world.wait { silent.answers.count == 1 })
+        #expect(world.wait { silent.responses.count == 1 })
     }
 
     @Test("what is slow but keeps coming is borne")
     func slow() throws {
         let world = try World { limits in
-            limits.patience.request = 1
+            limits.timeouts.request = 1
             // So that a byte earns 20 ms, and a request without its end some seconds.
-            limits.patience.bytesPerSecondMin = 50
-            limits.patience.sweepInterval = 1_000_000
+            limits.timeouts.bytesPerSecondMin = 50
+            limits.timeouts.sweepInterval = 1_000_000
         }
         let long = world.client()
         let short = world.client()
@@ -40,32 +40,32 @@ import Testing
         short.send([Self.plain[0]])
         #expect(world.wait { short.isClosed })
         long.send([Self.plain[Self.plain.count - 1]])
-        #expect(world.wait { long.answers.count == 1 })
+        #expect(world.wait { long.responses.count == 1 })
     }
 
     @Test("when all places are taken, the quietest connection makes room")
     func makesRoom() throws {
         let world = try World { limits in
             limits.clientsMax = 2
-            limits.patience.idle = 0
+            limits.timeouts.idle = 0
         }
         let first = world.client()
         first.send()
-        #expect(world.wait { first.answers.count == 1 })
+        #expect(world.wait { first.responses.count == 1 })
         let second = world.client()
         second.send()
-        #expect(world.wait { second.answers.count == 1 })
+        #expect(world.wait { second.responses.count == 1 })
         let third = world.client()
         third.send()
-        #expect(world.wait { third.answers.count == 1 && first.isClosed })
+        #expect(world.wait { third.responses.count == 1 && first.isClosed })
         #expect(!second.isClosed)
     }
 
     @Test("when all places are in use, a new connection is refused")
-    func refusesBeyond() throws {
+    func rejectsBeyond() throws {
         let world = try World { limits in
             limits.clientsMax = 1
-            limits.patience.idle = 0
+            limits.timeouts.idle = 0
             limits.suspectAfter = 60_000_000_000
             limits.downAfter = 60_000_000_000
         }
@@ -76,24 +76,24 @@ import Testing
         let other = world.client()
         other.send()
         #expect(world.wait { other.isClosed })
-        #expect(other.answers.isEmpty && !busy.isClosed)
+        #expect(other.responses.isEmpty && !busy.isClosed)
     }
 
     @Test("a long answer to one of several requests sent ahead does not hold up the next")
-    func longAnswers() throws {
+    func longResponses() throws {
         let world = try World()
         let long = String(repeating: "x", count: 1_200_000)
         world.west[0].responder = { _, _ in FakeNode.Response(200, long) }
         let client = world.client(port: world.gateway.port(of: "eu-west-1"))
         for _ in 0..<4 { client.send() }
-        #expect(world.wait { client.answers.count == 4 })
-        #expect(client.answers.allSatisfy { $0.body.utf8.count == long.utf8.count })
+        #expect(world.wait { client.responses.count == 4 })
+        #expect(client.responses.allSatisfy { $0.body.utf8.count == long.utf8.count })
     }
 
     @Test("long answers of a node are read in turn, and short ones pass them")
-    func longAnswersInTurn() throws {
+    func longResponsesInTurn() throws {
         let world = try World { limits in
-            limits.longAnswersMax = 1
+            limits.longResponsesMax = 1
             limits.downAfter = 60_000_000_000
         }
         let node = world.west[0]
@@ -107,25 +107,25 @@ import Testing
             return clients
         }
         let crowd = ask(5, "long")
-        #expect(world.wait { crowd.allSatisfy { $0.answers.map(\.body) == [long] } })
+        #expect(world.wait { crowd.allSatisfy { $0.responses.map(\.body) == [long] } })
         node.withheld = 1
         let stuck = ask(1, "long")[0]
         _ = try world.status()
         node.withheld = 0
         let (behind, short) = (ask(1, "long")[0], ask(1, "{}")[0])
-        #expect(world.wait { short.answers.count == 1 })
+        #expect(world.wait { short.responses.count == 1 })
         _ = try world.status()
-        #expect(behind.answers.isEmpty)
+        #expect(behind.responses.isEmpty)
         node.stop()
-        #expect(world.wait { stuck.answers.count == 1 && behind.answers.count == 1 })
+        #expect(world.wait { stuck.responses.count == 1 && behind.responses.count == 1 })
     }
 
     @Test("answers that nobody reads are not kept beyond a bound")
     func unread() throws {
         let world = try World { limits in
             limits.unreadBytesMax = 1 << 20
-            limits.patience.idle = 0
-            limits.patience.sweepInterval = 1_000_000
+            limits.timeouts.idle = 0
+            limits.timeouts.sweepInterval = 1_000_000
             limits.downAfter = 60_000_000_000
         }
         let long = String(repeating: "x", count: 12 << 20)
@@ -157,16 +157,16 @@ import Testing
         _ = try world.status()
         second.send(Array(long.dropLast()))
         #expect(world.wait { second.isClosed })
-        #expect(second.answers.map(\.status) == [503])
+        #expect(second.responses.map(\.status) == [503])
         short.send()
         first.send([0x20])
-        #expect(world.wait { first.answers.count == 1 && short.answers.count == 1 })
+        #expect(world.wait { first.responses.count == 1 && short.responses.count == 1 })
         // What was answered counts no more.
         short.send(Array(long.dropLast()))
         _ = try world.status()
         short.send([0x20])
-        #expect(world.wait { short.answers.count == 2 })
-        #expect((first.answers + short.answers).map(\.status) == [200, 200, 200])
+        #expect(world.wait { short.responses.count == 2 })
+        #expect((first.responses + short.responses).map(\.status) == [200, 200, 200])
     }
 
     @Test("a request counts for as long as a node has it, also when its client has left")
@@ -187,7 +187,7 @@ import Testing
         _ = try world.status()
         second.send(Array(long.dropLast()))
         #expect(world.wait { second.isClosed })
-        #expect(second.answers.map(\.status) == [503])
+        #expect(second.responses.map(\.status) == [503])
     }
 
     @Test("a node's throttling is an error of its region, and a failed condition is none")
@@ -198,16 +198,16 @@ import Testing
         {
             world.west[0].responder = { _, _ in .init(400, #"{"__type":"com.amazon#\#(type)"}"#) }
             client.send()
-            #expect(world.wait { client.answers.count == count + 1 })
+            #expect(world.wait { client.responses.count == count + 1 })
             #expect(try world.status()["regions"]?.array?[1]["errors"]?.int == count)
         }
     }
 
     @Test("a connection whose last answer is not read makes room as an idle one does")
-    func lastAnswerUnread() throws {
+    func lastResponseUnread() throws {
         let world = try World { limits in
             limits.clientsMax = 1
-            limits.patience.idle = 0
+            limits.timeouts.idle = 0
             limits.downAfter = 60_000_000_000
         }
         let long = String(repeating: "x", count: 12 << 20)
@@ -220,7 +220,7 @@ import Testing
         var other: FakeClient?
         #expect(
             world.wait {
-                if other?.answers.isEmpty == false { return true }
+                if other?.responses.isEmpty == false { return true }
                 if other?.isClosed == false { return false }
                 other = world.client()
                 other?.send()
@@ -239,8 +239,8 @@ import Testing
         let end = world.loop.now + 400_000_000
         while world.loop.now < end {}
         #expect(try world.health(1) == ["suspect"])
-        #expect(client.answers.isEmpty)
-        #expect(world.wait { client.answers.map(\.status) == [500] })
+        #expect(client.responses.isEmpty)
+        #expect(world.wait { client.responses.map(\.status) == [500] })
     }
 
     @Test("an HTTP/1.0 request without a host reaches a node, which gets one")
@@ -249,7 +249,7 @@ import Testing
         let client = world.client(port: world.gateway.port(of: "eu-west-1"))
         client.send(Array("POST / HTTP/1.0\r\nContent-Length: 2\r\n\r\n{}".utf8))
         #expect(world.wait { client.isClosed })
-        #expect(client.answers.map(\.body) == ["west-0:{}"])
+        #expect(client.responses.map(\.body) == ["west-0:{}"])
     }
 
     @Test("nothing behind Connection: close is carried out")
@@ -260,7 +260,7 @@ import Testing
             Array("POST / HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n".utf8) + Self.plain
         )
         #expect(world.wait { client.isClosed })
-        #expect(client.answers.map(\.status) == [200])
+        #expect(client.responses.map(\.status) == [200])
         #expect(world.west[0].requests == 1)
     }
 
@@ -274,10 +274,10 @@ import Testing
                     body: Array("{\"region\":\"us-east-1\",\"latencyUs\":\(latency)}".utf8)
                 )
             )
-            #expect(world.wait { client.answers.count == 1 })
-            #expect(client.answers[0].status == 400)
+            #expect(world.wait { client.responses.count == 1 })
+            #expect(client.responses[0].status == 400)
             let expected = UInt64(latency) == nil ? "must be a whole number" : "600000000"
-            #expect(client.answers[0].body.contains(expected))
+            #expect(client.responses[0].body.contains(expected))
         }
     }
 }

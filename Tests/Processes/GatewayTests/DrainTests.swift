@@ -15,20 +15,20 @@ import Testing
     }
 
     @discardableResult
-    private func drain(_ node: String, ms: Int, _ world: World) throws -> FakeClient.Answer {
+    private func drain(_ node: String, ms: Int, _ world: World) throws -> FakeClient.Response {
         let client = world.client()
         let body: JSONValue = ["node": .string(node), "ms": .integer(ms)]
         let request = HTTPRequestBuilder.control("POST", "/_atoll/drain", host: "x")
         client.send(request.bytes(body: body.serialized()))
-        try #require(world.wait { !client.answers.isEmpty })
-        return client.answers[0]
+        try #require(world.wait { !client.responses.isEmpty })
+        return client.responses[0]
     }
 
     private func ask(_ count: Int, _ world: World, region: String = "us-east-1") {
         let client = world.client()
         for _ in 0..<count { client.send(region: region) }
-        #expect(world.wait { client.answers.count == count })
-        #expect(client.answers.allSatisfy { $0.status == 200 })
+        #expect(world.wait { client.responses.count == count })
+        #expect(client.responses.allSatisfy { $0.status == 200 })
     }
 
     @Test("gets no requests until that is ended") func leftAlone() throws {
@@ -52,8 +52,8 @@ import Testing
 
     @Test("is asked all the same where no other serves") func lastOne() throws {
         let world = try self.world()
-        let answer = try self.drain("west-0", ms: 600_000, world)
-        #expect(try JSONValue(parsing: Array(answer.body.utf8))["used"]?.bool == true)
+        let response = try self.drain("west-0", ms: 600_000, world)
+        #expect(try JSONValue(parsing: Array(response.body.utf8))["used"]?.bool == true)
         self.ask(2, world, region: "eu-west-1")
     }
 

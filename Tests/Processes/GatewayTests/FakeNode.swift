@@ -36,7 +36,7 @@ final class FakeNode {
     let name: String
     var behaviour = Behaviour.echo
     /// What it says of its health.
-    var greeting = "healthy: "
+    var heartbeat = "healthy: "
     /// What to answer to an operation instead of an echo.
     var responder: ((_ operation: String, _ body: [UInt8]) -> Response)?
     /// Takes over a connection that the gateway has turned into a channel.
@@ -93,7 +93,7 @@ final class FakeNode {
                 case .echo where !isHealthCheck && self.responder != nil:
                     tcp.write(Array(self.made(request, parser).dropLast(self.withheld)))
                 case .echo, .die:
-                    let name = isHealthCheck ? self.greeting : "\(self.name):"
+                    let name = isHealthCheck ? self.heartbeat : "\(self.name):"
                     let body = Array(name.utf8) + parser.bytes[request.body]
                     tcp.append {
                         self.writer.append(ResponseHead(status: 200), body: body, to: &$0)

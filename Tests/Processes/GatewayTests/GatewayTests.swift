@@ -15,10 +15,10 @@ import Testing
         client.send(region: "eu-west-1", body: "{\"a\":1}")
         client.send(region: "us-east-1")
         client.send()
-        #expect(world.wait { client.answers.count == 3 })
-        #expect(client.answers[0].body == "west-0:{\"a\":1}")
-        #expect(client.answers[1].body.hasPrefix("east-"))
-        #expect(client.answers[2].body.hasPrefix("east-"), "unsigned goes to the first region")
+        #expect(world.wait { client.responses.count == 3 })
+        #expect(client.responses[0].body == "west-0:{\"a\":1}")
+        #expect(client.responses[1].body.hasPrefix("east-"))
+        #expect(client.responses[2].body.hasPrefix("east-"), "unsigned goes to the first region")
     }
 
     @Test("a region's own port ignores the scope")
@@ -26,8 +26,8 @@ import Testing
         let world = try World()
         let client = world.client(port: world.gateway.port(of: "eu-west-1"))
         client.send(region: "us-east-1")
-        #expect(world.wait { client.answers.count == 1 })
-        #expect(client.answers[0].body == "west-0:{}")
+        #expect(world.wait { client.responses.count == 1 })
+        #expect(client.responses[0].body == "west-0:{}")
     }
 
     @Test("a region that the cluster has not is told with those that it has")
@@ -36,10 +36,10 @@ import Testing
         let client = world.client()
         client.send(region: "sa-east-1")
         client.send(region: "eu-west-1")
-        #expect(world.wait { client.answers.count == 2 })
-        #expect(client.answers[0].status == 400)
-        #expect(client.answers[0].body.contains("us-east-1, eu-west-1"))
-        #expect(client.answers[1].status == 200)
+        #expect(world.wait { client.responses.count == 2 })
+        #expect(client.responses[0].status == 400)
+        #expect(client.responses[0].body.contains("us-east-1, eu-west-1"))
+        #expect(client.responses[1].status == 200)
     }
 
     @Test("GET / says healthy, for the port's region")
@@ -50,9 +50,9 @@ import Testing
         let west = world.client(port: world.gateway.port(of: "eu-west-1"))
         shared.send(bytes)
         west.send(bytes)
-        #expect(world.wait { shared.answers.count == 1 && west.answers.count == 1 })
-        #expect(shared.answers[0].body == "healthy: dynamodb.us-east-1.amazonaws.com ")
-        #expect(west.answers[0].body == "healthy: dynamodb.eu-west-1.amazonaws.com ")
+        #expect(world.wait { shared.responses.count == 1 && west.responses.count == 1 })
+        #expect(shared.responses[0].body == "healthy: dynamodb.us-east-1.amazonaws.com ")
+        #expect(west.responses[0].body == "healthy: dynamodb.eu-west-1.amazonaws.com ")
     }
 
     @Test("requests take the healthy nodes in turn")
@@ -61,7 +61,7 @@ import Testing
         for _ in 0..<4 {
             let client = world.client()
             client.send()
-            #expect(world.wait { client.answers.count == 1 })
+            #expect(world.wait { client.responses.count == 1 })
         }
         #expect(world.east.map(\.requests) == [2, 2])
     }
@@ -72,7 +72,7 @@ import Testing
         for _ in 0..<2 {
             let clients = (0..<10).map { _ in world.client() }
             for client in clients { client.send(region: "eu-west-1") }
-            #expect(world.wait { clients.allSatisfy { $0.answers.count == 1 } })
+            #expect(world.wait { clients.allSatisfy { $0.responses.count == 1 } })
             // That of the health check stays.
             #expect(world.wait { world.west[0].connections.count == 1 })
         }
@@ -83,8 +83,8 @@ import Testing
         let world = try World()
         let client = world.client()
         for index in 0..<50 { client.send(region: "eu-west-1", body: "\(index)") }
-        #expect(world.wait { client.answers.count == 50 })
-        #expect(client.answers.map(\.body) == (0..<50).map { "west-0:\($0)" })
+        #expect(world.wait { client.responses.count == 50 })
+        #expect(client.responses.map(\.body) == (0..<50).map { "west-0:\($0)" })
     }
 
     @Test("a chunked body arrives whole and with a length")
@@ -97,8 +97,8 @@ import Testing
                     + "3\r\nabc\r\n2\r\nde\r\n0\r\n\r\n").utf8
             )
         )
-        #expect(world.wait { client.answers.count == 1 })
-        #expect(client.answers[0].body == "west-0:abcde")
+        #expect(world.wait { client.responses.count == 1 })
+        #expect(client.responses[0].body == "west-0:abcde")
     }
 
     @Test("Connection: close is answered and then closed")
@@ -107,7 +107,7 @@ import Testing
         let client = world.client()
         client.send(Array("POST / HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n".utf8))
         #expect(world.wait { client.isClosed })
-        #expect(client.answers.map(\.status) == [200])
+        #expect(client.responses.map(\.status) == [200])
     }
 
     @Test("ambiguous HTTP is refused before it reaches a node")
@@ -121,7 +121,7 @@ import Testing
             )
         )
         #expect(world.wait { client.isClosed })
-        #expect(client.answers.map(\.status) == [400])
+        #expect(client.responses.map(\.status) == [400])
         #expect(world.east.map(\.requests) == [0, 0])
     }
 
@@ -131,15 +131,15 @@ import Testing
         world.west[0].behaviour = .die
         let client = world.client()
         client.send(region: "eu-west-1")
-        #expect(world.wait { client.answers.count == 1 })
-        #expect(client.answers[0].status == 500)
-        #expect(client.answers[0].body.contains("InternalServerError"))
-        #expect(client.answers[0].head.contains("x-amzn-RequestId"))
-        #expect(client.answers[0].head.contains("x-amz-crc32"))
+        #expect(world.wait { client.responses.count == 1 })
+        #expect(client.responses[0].status == 500)
+        #expect(client.responses[0].body.contains("InternalServerError"))
+        #expect(client.responses[0].head.contains("x-amzn-RequestId"))
+        #expect(client.responses[0].head.contains("x-amz-crc32"))
         #expect(world.west[0].requests == 1, "it is not sent twice")
         client.send(region: "us-east-1")
-        #expect(world.wait { client.answers.count == 2 })
-        #expect(client.answers[1].status == 200)
+        #expect(world.wait { client.responses.count == 2 })
+        #expect(client.responses[1].status == 200)
     }
 
     @Test("a node that refuses connections costs no client an error")
@@ -149,8 +149,8 @@ import Testing
         for _ in 0..<6 {
             let client = world.client()
             client.send()
-            #expect(world.wait { client.answers.count == 1 })
-            #expect(client.answers[0].body == "east-1:{}")
+            #expect(world.wait { client.responses.count == 1 })
+            #expect(client.responses[0].body == "east-1:{}")
         }
         try world.waitForHealth(0, ["down", "healthy"])
         try world.east[0].start()
@@ -170,7 +170,7 @@ import Testing
         try gateway.start()
         let client = FakeClient(port: gateway.port, on: loop)
         client.send()
-        #expect(loop.run { client.answers.map(\.status) == [200] })
+        #expect(loop.run { client.responses.map(\.status) == [200] })
     }
 
     @Test("without a live node the answer is 503")
@@ -180,9 +180,9 @@ import Testing
         try world.waitForHealth(1, ["down"])
         let client = world.client()
         client.send(region: "eu-west-1")
-        #expect(world.wait { client.answers.count == 1 })
-        #expect(client.answers[0].status == 503)
-        #expect(client.answers[0].body.contains("No node in eu-west-1 responds."))
+        #expect(world.wait { client.responses.count == 1 })
+        #expect(client.responses[0].status == 503)
+        #expect(client.responses[0].body.contains("No node in eu-west-1 responds."))
     }
 
     @Test("a node that hangs is taken out of the turn, then given up with what it was asked")
@@ -193,34 +193,34 @@ import Testing
         let second = world.client()
         first.send()
         second.send()
-        #expect(world.wait { first.answers.count + second.answers.count == 1 })
+        #expect(world.wait { first.responses.count + second.responses.count == 1 })
         try world.waitForHealth(0, ["suspect", "healthy"])
         let third = world.client()
         third.send()
-        #expect(world.wait { third.answers.count == 1 })
-        #expect(third.answers[0].body == "east-1:{}")
-        #expect(world.wait { first.answers.count + second.answers.count == 2 })
-        #expect(Set((first.answers + second.answers).map(\.status)) == [200, 500])
+        #expect(world.wait { third.responses.count == 1 })
+        #expect(third.responses[0].body == "east-1:{}")
+        #expect(world.wait { first.responses.count + second.responses.count == 2 })
+        #expect(Set((first.responses + second.responses).map(\.status)) == [200, 500])
     }
 
     @Test("a node that some others do not hear is asked when there is no better one")
     func partlyHeard() throws {
         let world = try World()
-        world.east[0].greeting = "not heard by all of "
+        world.east[0].heartbeat = "not heard by all of "
         try world.waitForHealth(0, ["partial", "healthy"])
         let client = world.client()
         for count in 1...6 {
             client.send()
-            #expect(world.wait { client.answers.count == count })
+            #expect(world.wait { client.responses.count == count })
         }
-        #expect(client.answers.allSatisfy { $0.body == "east-1:{}" })
-        world.east[1].greeting = "not heard by all of "
+        #expect(client.responses.allSatisfy { $0.body == "east-1:{}" })
+        world.east[1].heartbeat = "not heard by all of "
         try world.waitForHealth(0, ["partial", "partial"])
         for count in 7...8 {
             client.send()
-            #expect(world.wait { client.answers.count == count })
+            #expect(world.wait { client.responses.count == count })
         }
-        #expect(Set(client.answers.suffix(2).map(\.body)) == ["east-0:{}", "east-1:{}"])
+        #expect(Set(client.responses.suffix(2).map(\.body)) == ["east-0:{}", "east-1:{}"])
     }
 
     @Test("a node that has become worse takes nothing of what waits") func worseNode() throws {
@@ -236,11 +236,11 @@ import Testing
         let clients = (0..<3).map { _ in world.client() }
         for client in clients { client.send() }
         #expect(world.wait { world.east.allSatisfy { $0.requests == 1 } })
-        world.east[0].greeting = "not heard by all of "
+        world.east[0].heartbeat = "not heard by all of "
         try world.waitForHealth(0, ["partial", "healthy"])
         // The rest of its answer; a health check that gets it only begins anew.
         for connection in world.east[0].connections.values { connection.write([0x21]) }
-        #expect(world.wait { clients.contains { !$0.answers.isEmpty } })
+        #expect(world.wait { clients.contains { !$0.responses.isEmpty } })
         _ = try world.status()
         #expect(world.east[0].requests == 1)
     }
@@ -252,20 +252,20 @@ import Testing
         for (index, client) in clients.enumerated() {
             client.send(region: "eu-west-1", body: "\(index)")
         }
-        #expect(world.wait { clients.allSatisfy { $0.answers.count == 1 } })
-        #expect(clients.indices.allSatisfy { clients[$0].answers.first?.body == "west-0:\($0)" })
+        #expect(world.wait { clients.allSatisfy { $0.responses.count == 1 } })
+        #expect(clients.indices.allSatisfy { clients[$0].responses.first?.body == "west-0:\($0)" })
     }
 }
 
 @Suite("Endpoint faults misbehave in one region only, and heal") struct EndpointFaultTests {
     @Test("refuse closes the region's port and, on the shared port, its connections")
-    func refuse() throws {
+    func reject() throws {
         let world = try World()
         let port = world.gateway.port(of: "eu-west-1")
         let old = world.client(port: port)
         old.send()
-        #expect(world.wait { old.answers.count == 1 })
-        try world.gateway.setFaults(EndpointFaults(refuses: true), of: "eu-west-1")
+        #expect(world.wait { old.responses.count == 1 })
+        try world.gateway.setFaults(EndpointFaults(rejectsConnections: true), of: "eu-west-1")
         #expect(world.wait { old.isClosed })
         let new = world.client(port: port)
         #expect(world.wait { new.isClosed })
@@ -273,15 +273,15 @@ import Testing
         let shared = world.client()
         shared.send(region: "eu-west-1")
         #expect(world.wait { shared.isClosed })
-        #expect(shared.answers.isEmpty)
+        #expect(shared.responses.isEmpty)
         let east = world.client()
         east.send(region: "us-east-1")
-        #expect(world.wait { east.answers.count == 1 })
+        #expect(world.wait { east.responses.count == 1 })
 
         try world.gateway.setFaults(.none, of: "eu-west-1")
         let healed = world.client(port: port)
         healed.send()
-        #expect(world.wait { healed.answers.count == 1 })
+        #expect(world.wait { healed.responses.count == 1 })
     }
 
     @Test("silence accepts and never answers; healing ends those connections")
@@ -292,15 +292,15 @@ import Testing
         stuck.send()
         let east = world.client()
         for _ in 0..<20 { east.send(region: "us-east-1") }
-        #expect(world.wait { east.answers.count == 20 })
-        #expect(stuck.answers.isEmpty && !stuck.isClosed)
+        #expect(world.wait { east.responses.count == 20 })
+        #expect(stuck.responses.isEmpty && !stuck.isClosed)
         #expect(world.west[0].requests == 0)
         try world.gateway.setFaults(.none, of: "eu-west-1")
         #expect(world.wait { stuck.isClosed })
     }
 
     @Test("silence keeps back what a node answers meanwhile")
-    func silenceUnderWay() throws {
+    func silenceInFlight() throws {
         let world = try World()
         world.west[0].behaviour = .hang
         let client = world.client()
@@ -309,7 +309,7 @@ import Testing
         try world.gateway.setFaults(EndpointFaults(isSilent: true), of: "eu-west-1")
         // Given up with what it was asked, which would be a 500.
         try world.waitForHealth(1, ["down"])
-        #expect(client.answers.isEmpty && !client.isClosed)
+        #expect(client.responses.isEmpty && !client.isClosed)
         try world.gateway.setFaults(.none, of: "eu-west-1")
         #expect(world.wait { client.isClosed })
     }
@@ -325,7 +325,7 @@ import Testing
                 nodes: [GatewayConfiguration.Node(name: node.name, port: node.port)]
             )
         }
-        regions[0].faults = EndpointFaults(refuses: true)
+        regions[0].faults = EndpointFaults(rejectsConnections: true)
         regions[1].faults = try EndpointFaults(.init { $0.error = .init("503") })
         let gateway = Gateway(.init(port: 0, regions: regions, limits: .forFakeNodes), on: loop)
         try gateway.start()
@@ -334,12 +334,12 @@ import Testing
             client.send(region: region.name)
             return client
         }
-        #expect(loop.run { clients[0].isClosed && clients[1].answers.map(\.status) == [503] })
+        #expect(loop.run { clients[0].isClosed && clients[1].responses.map(\.status) == [503] })
         #expect(gateway.port(of: "refuses") == 0 && node.requests == 0)
         try gateway.setFaults(.none, of: "refuses")
         let healed = FakeClient(port: gateway.port(of: "refuses") ?? 0, on: loop)
         healed.send()
-        #expect(loop.run { healed.answers.map(\.status) == [200] })
+        #expect(loop.run { healed.responses.map(\.status) == [200] })
     }
 
     @Test(
@@ -353,16 +353,16 @@ import Testing
     func error(text: String, status: Int, name: String) throws {
         let world = try World()
         var faults = EndpointFaults.none
-        let answer: ErrorAnswer = try #require(ErrorAnswer.named(text))
-        faults.answer = answer
+        let response: InjectedErrorResponse = try #require(InjectedErrorResponse.named(text))
+        faults.errorResponse = response
         try world.gateway.setFaults(faults, of: "us-east-1")
         let client = world.client()
         client.send(region: "us-east-1")
         client.send(region: "eu-west-1")
-        #expect(world.wait { client.answers.count == 2 })
-        #expect(client.answers[0].status == status)
-        #expect(client.answers[0].body.contains(name))
-        #expect(client.answers[1].status == 200)
+        #expect(world.wait { client.responses.count == 2 })
+        #expect(client.responses[0].status == status)
+        #expect(client.responses[0].body.contains(name))
+        #expect(client.responses[1].status == 200)
     }
 
     @Test("latency delays each request by at least what was asked")
@@ -372,14 +372,14 @@ import Testing
         let client = world.client()
         let start = world.loop.now
         client.send(region: "us-east-1")
-        #expect(world.wait { client.answers.count == 1 })
+        #expect(world.wait { client.responses.count == 1 })
         #expect(world.loop.now - start >= 60_000_000)
     }
 
     @Test("the control endpoint sets faults, shows them, and refuses browsers and nonsense")
     func control() throws {
         let world = try World()
-        func post(_ body: String, isControl: Bool = true) throws -> FakeClient.Answer {
+        func post(_ body: String, isControl: Bool = true) throws -> FakeClient.Response {
             let client = world.client()
             let target = "/_atoll/endpoint"
             let builder =
@@ -387,8 +387,8 @@ import Testing
                 ? HTTPRequestBuilder.control("POST", target, host: "x")
                 : HTTPRequestBuilder(method: "POST", target: target, host: "x")
             client.send(builder.bytes(body: Array(body.utf8)))
-            try #require(world.wait { client.answers.count == 1 })
-            return client.answers[0]
+            try #require(world.wait { client.responses.count == 1 })
+            return client.responses[0]
         }
         let set = try post("{\"region\":\"us-east-1\",\"error\":\"503\",\"latencyUs\":1500}")
         #expect(set.status == 200)

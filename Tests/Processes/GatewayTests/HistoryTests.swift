@@ -130,23 +130,23 @@ final class Recording {
     private func isHealthy() throws -> Bool {
         let client = FakeClient(port: self.gateway.port, on: self.loop)
         client.send(HTTPRequestBuilder.control("GET", "/_atoll/status", host: "x").bytes())
-        try #require(self.wait { !client.answers.isEmpty })
+        try #require(self.wait { !client.responses.isEmpty })
         client.tcp?.abort()
-        let answer = client.answers[0].body
-        return answer.components(separatedBy: "\"healthy\"").count == 1 + self.nodes.count
+        let response = client.responses[0].body
+        return response.components(separatedBy: "\"healthy\"").count == 1 + self.nodes.count
     }
 
     @discardableResult
     func wait(_ condition: @escaping () -> Bool) -> Bool { self.loop.run(until: condition) }
 
     /// Sends one request and returns its answer.
-    func ask(_ operation: String, _ body: String) throws -> FakeClient.Answer {
+    func ask(_ operation: String, _ body: String) throws -> FakeClient.Response {
         let client = FakeClient(port: self.gateway.port, on: self.loop)
         client.send(
             HTTPRequestBuilder.dynamoDB(operation, host: "x").bytes(body: Array(body.utf8))
         )
-        try #require(self.wait { !client.answers.isEmpty || client.isClosed })
-        return try #require(client.answers.first)
+        try #require(self.wait { !client.responses.isEmpty || client.isClosed })
+        return try #require(client.responses.first)
     }
 
     /// What was recorded, once the gateway is closed.
@@ -179,9 +179,9 @@ private let getK =
         }
         #expect(put.write == w9 && put.region == 1 && put.operation == .put)
         #expect(history.names.display(put.key) == "tab/k")
-        #expect(done.stamp == HistoryStamp(18, 1) && done.write == .write(w9))
+        #expect(done.timestamp == HistoryTimestamp(18, 1) && done.write == .write(w9))
         #expect(get.isConsistent && get.client != put.client && get.time >= done.time)
-        #expect(read.write == .write(w7) && read.stamp == HistoryStamp(17, 1))
+        #expect(read.write == .write(w7) && read.timestamp == HistoryTimestamp(17, 1))
         #expect(recording.nodes.map(\.requests).reduce(0, +) == 3, "one asks for the table's key")
         #expect(recording.nodes.flatMap(\.historyHeaders) == [false, true, true])
     }
@@ -236,7 +236,7 @@ private let getK =
     }
 
     @Test("a refusal fails with what the condition saw; a delete is named by its number")
-    func refusal() throws {
+    func rejection() throws {
         let recording = try Recording()
         let body =
             "{\"TableName\":\"tab\",\"Key\":{\"pk\":{\"S\":\"k\"}},"
@@ -245,15 +245,15 @@ private let getK =
         var history = try recording.history()
         let w7 = history.names.write("w7")
         guard history.events.count == 2, case .invoke(let delete) = history.events[0],
-            case .fail(let refusal) = history.events[1]
+            case .fail(let rejection) = history.events[1]
         else {
             Issue.record("\(history.events)")
             return
         }
         #expect(delete.condition == .exists(false))
         #expect(delete.write.map { history.names.display($0) } == "operation-1")
-        #expect(history.names.display(refusal.error) == Refusal.conditionFailed)
-        #expect(refusal.previous == .write(w7))
+        #expect(history.names.display(rejection.error) == FailedOperation.conditionFailed)
+        #expect(rejection.previous == .write(w7))
     }
 
     @Test("a write that a dying node took with it stays open; a read that died is over")
@@ -294,7 +294,7 @@ private let getK =
             + "\"ExpressionAttributeValues\":{\":g\":{\"S\":\"x\"},\":n\":{\"N\":\"1\"}}}"
         #expect(try recording.ask("Query", body).status == 200)
         let history = try recording.history()
-        guard history.events.count == 3, case .ask(let request) = history.events[0],
+        guard history.events.count == 3, case .pageRequest(let request) = history.events[0],
             case .row(let row) = history.events[1], case .page(let end) = history.events[2]
         else {
             Issue.record("\(history.events)")
@@ -308,7 +308,7 @@ private let getK =
         #expect(
             request.range?.relation == .more && request.range.map { names.display($0.from) } == "1"
         )
-        #expect(names.display(row.key) == "tab/k" && row.place.map { names.display($0) } == "x|1.5")
+        #expect(names.display(row.key) == "tab/k" && row.indexKey.map { names.display($0) } == "x|1.5")
         #expect(row.write.name.map { names.display($0) } == "w7")
         #expect(end.last.map { names.display($0) } == "k|x|1.5")
     }
@@ -319,7 +319,7 @@ private let getK =
         let body = "{\"TableName\":\"tab\",\"Select\":\"COUNT\"}"
         #expect(try recording.ask("Scan", body).status == 200)
         let events = try recording.history().events
-        guard events.count == 2, case .ask = events[0], case .fail = events[1] else {
+        guard events.count == 2, case .pageRequest = events[0], case .fail = events[1] else {
             Issue.record("\(events)")
             return
         }
@@ -342,7 +342,7 @@ private let getK =
 
     /// What comes after it would be missed in the former table, or be taken for it.
     @Test("a table that follows a deleted one is told, also when no answer says that it was made")
-    func tableWithoutAnswer() throws {
+    func tableWithoutResponse() throws {
         let recording = try Recording()
         let create = Recording.create
         func createInVain() throws {
@@ -410,19 +410,19 @@ private let getK =
         let recording = try Recording()
         _ = try recording.ask("PutItem", putK)
         var faults = EndpointFaults.none
-        faults.answer = ErrorAnswer.named("503")
+        faults.errorResponse = InjectedErrorResponse.named("503")
         try recording.gateway.setFaults(faults, of: "us-east-1")
         #expect(try recording.ask("PutItem", putK).status == 503)
         let history = try recording.history()
-        guard history.events.count == 4, case .fail(let refusal) = history.events[3] else {
+        guard history.events.count == 4, case .fail(let rejection) = history.events[3] else {
             Issue.record("\(history.events)")
             return
         }
-        #expect(history.names.display(refusal.error) == "ServiceUnavailableException")
+        #expect(history.names.display(rejection.error) == "ServiceUnavailableException")
     }
 
     @Test("remarks of faults lie between the operations, and only programs may make them")
-    func remarks() throws {
+    func logEvents() throws {
         let recording = try Recording()
         let body = Array("{\"type\":\"fault\",\"text\":\"f1: kill a\"}".utf8)
         for isControl in [true, false] {
@@ -432,19 +432,19 @@ private let getK =
                 ? HTTPRequestBuilder.control("POST", "/_atoll/remark", host: "x")
                 : HTTPRequestBuilder(method: "POST", target: "/_atoll/remark", host: "x")
             client.send(builder.bytes(body: body))
-            #expect(recording.wait { !client.answers.isEmpty })
-            #expect(client.answers.map(\.status) == [isControl ? 200 : 403])
+            #expect(recording.wait { !client.responses.isEmpty })
+            #expect(client.responses.map(\.status) == [isControl ? 200 : 403])
         }
         let history = try recording.history()
-        guard history.events.count == 1, case .fault(let remark) = history.events[0] else {
+        guard history.events.count == 1, case .fault(let logEvent) = history.events[0] else {
             Issue.record("\(history.events)")
             return
         }
-        #expect(history.names.display(remark.text) == "f1: kill a")
+        #expect(history.names.display(logEvent.text) == "f1: kill a")
     }
 
     @Test("equal stamps of different items are different versions")
-    func equalStamps() throws {
+    func equalTimestamps() throws {
         let recording = try Recording()
         // Without a name of its own, at the stamp 18.1.
         let unnamed = putK.replacing(",\"w\":{\"S\":\"w9\"}", with: "")
@@ -469,7 +469,7 @@ private let getK =
         builder.setHeader("Accept-Encoding", "gzip")
         let client = FakeClient(port: recording.gateway.port, on: recording.loop)
         client.send(builder.bytes(body: body))
-        #expect(recording.wait { client.answers.count == 1 })
+        #expect(recording.wait { client.responses.count == 1 })
         // The gateway's `identity` replaces what the client accepts.
         #expect(recording.nodes.flatMap(\.acceptedEncodings).last == "")
         let events = try recording.history().events
@@ -489,7 +489,7 @@ private let getK =
         try gateway.start()
         let client = FakeClient(port: gateway.port, on: loop)
         client.send(HTTPRequestBuilder.dynamoDB("GetItem", host: "x").bytes(body: [0x7B, 0x7D]))
-        #expect(loop.run { client.answers.count == 1 })
+        #expect(loop.run { client.responses.count == 1 })
         #expect(node.historyHeaders.allSatisfy { !$0 })
     }
 }

@@ -54,7 +54,7 @@ struct LateRequestTests {
         try self.abandonRequests(under: EndpointFaults(latency: 600_000_000_000), world)
         #expect(try self.count("lateRequests", world) == 2)
         #expect(try self.count("lateRequestsDropped", world) == 3)
-        try world.gateway.setFaults(EndpointFaults(refuses: true), of: "eu-west-1")
+        try world.gateway.setFaults(EndpointFaults(rejectsConnections: true), of: "eu-west-1")
         #expect(try self.count("lateRequests", world) == 0)
         #expect(world.west[0].requests == 0)
     }

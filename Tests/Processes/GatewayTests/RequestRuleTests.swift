@@ -9,9 +9,9 @@ import Testing
     private func send(_ request: [UInt8], _ world: World) throws -> (status: Int, body: String) {
         let client = world.client()
         client.send(request)
-        try #require(world.wait { !client.answers.isEmpty })
+        try #require(world.wait { !client.responses.isEmpty })
         client.tcp?.abort()
-        return (client.answers[0].status, client.answers[0].body)
+        return (client.responses[0].status, client.responses[0].body)
     }
 
     private func post(_ path: String, _ body: JSONValue, _ world: World) throws -> JSONValue {

@@ -17,16 +17,16 @@ private let otherKey = key.replacing(#"{"S":"k"}"#, with: #"{"S":"c"}"#)
     private func record(
         _ operation: String,
         _ body: String,
-        _ answer: FakeNode.Response
+        _ response: FakeNode.Response
     ) throws -> History {
         let recording = try Recording()
         for node in recording.nodes {
             let responder = node.responder
             node.responder = { name, body in
-                name == operation ? answer : responder?(name, body) ?? answer
+                name == operation ? response : responder?(name, body) ?? response
             }
         }
-        #expect(try recording.ask(operation, body).status == answer.status)
+        #expect(try recording.ask(operation, body).status == response.status)
         return try recording.history()
     }
 
@@ -64,9 +64,9 @@ private let otherKey = key.replacing(#"{"S":"k"}"#, with: #"{"S":"c"}"#)
             return
         }
         #expect(put.write == .write(w9) && put.previous == .nothing)
-        #expect(put.stamp == HistoryStamp(18, 1))
+        #expect(put.timestamp == HistoryTimestamp(18, 1))
         #expect(update.write == .write(own) && update.previous == .write(w7))
-        #expect(check.write == .nothing && check.stamp == nil)
+        #expect(check.write == .nothing && check.timestamp == nil)
     }
 
     @Test("a cancelled one fails, and only the condition at fault says what it saw")
@@ -82,17 +82,17 @@ private let otherKey = key.replacing(#"{"S":"k"}"#, with: #"{"S":"c"}"#)
                 ["x-atoll-versions: -/-/-/-,-/-/-/-,-/-/17.1/w7"]
             )
         )
-        let refusals = self.ends(history).compactMap { event in
-            if case .fail(let refusal) = event { refusal } else { nil }
+        let rejections = self.ends(history).compactMap { event in
+            if case .fail(let rejection) = event { rejection } else { nil }
         }
         #expect(
-            refusals.map { history.names.display($0.error) } == [
+            rejections.map { history.names.display($0.error) } == [
                 "TransactionCanceledException", "TransactionCanceledException",
-                Refusal.conditionFailed,
+                FailedOperation.conditionFailed,
             ]
         )
         let w7 = history.names.write("w7")
-        #expect(refusals.map(\.previous) == [.unknown, .unknown, .write(w7)])
+        #expect(rejections.map(\.previous) == [.unknown, .unknown, .write(w7)])
     }
 
     @Test("a request that repeats another changed nothing, and nobody knows when that one did")
@@ -143,7 +143,7 @@ private let otherKey = key.replacing(#"{"S":"k"}"#, with: #"{"S":"c"}"#)
         }
         let w7 = history.names.write("w7")
         #expect(reads.map(\.write) == [.write(w7), .nothing, .unknown])
-        #expect(reads.map(\.stamp?.time) == [17, 18, 19])
+        #expect(reads.map(\.timestamp?.time) == [17, 18, 19])
     }
 
     @Test("a key that the node refuses keeps all from happening, and nothing is recorded")

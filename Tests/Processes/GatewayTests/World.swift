@@ -50,9 +50,9 @@ final class World {
     func status() throws -> JSONValue {
         let client = self.client()
         client.send(HTTPRequestBuilder.control("GET", "/_atoll/status", host: "x").bytes())
-        try #require(self.wait { !client.answers.isEmpty })
+        try #require(self.wait { !client.responses.isEmpty })
         client.tcp?.abort()
-        return try JSONValue(parsing: Array(client.answers[0].body.utf8))
+        return try JSONValue(parsing: Array(client.responses[0].body.utf8))
     }
 
     func health(_ region: Int) throws -> [String] {

@@ -11,30 +11,30 @@ import Testing
 /// A node's port, whose control requests a test answers when it likes.
 private final class World {
     let loop: EventLoop
-    let front: ClientFront
+    let front: NodeHTTPServer
     let taken: Taken
 
     /// What the front passed on.
     final class Taken {
-        var requests: [ClientFront.ControlRequest] = []
+        var requests: [NodeHTTPServer.ControlRequest] = []
         /// With the turn in which each came.
         var operations: [(id: RequestID, isScan: Bool, turn: UInt64)] = []
         /// Each operation reads so many bytes of items.
         var bytesEach: UInt64 = 0
     }
 
-    init(_ limits: FrontLimits = FrontLimits()) throws {
+    init(_ limits: NodeServerLimits = NodeServerLimits()) throws {
         let taken = Taken()
         self.taken = taken
         let loop = try EventLoop()
         self.loop = loop
-        self.front = ClientFront(
+        self.front = NodeHTTPServer(
             loop: self.loop,
             seed: 1,
             endpoint: ServiceEndpoint(region: "us-east-1"),
             limits: limits,
             bytesRead: { taken.bytesEach * UInt64(taken.operations.count) },
-            hearing: { .byAll },
+            reachability: { .byAll },
             onOperation: { [unowned loop] operation, id in
                 let isScan = if case .scan = operation { true } else { false }
                 taken.operations.append((id, isScan, loop.turn))
@@ -44,22 +44,22 @@ private final class World {
         try self.front.listen(port: 0)
     }
 
-    var requests: [ClientFront.ControlRequest] { self.taken.requests }
+    var requests: [NodeHTTPServer.ControlRequest] { self.taken.requests }
     var operations: Int { self.taken.operations.count }
 
     func client() -> FakeClient { FakeClient(port: self.front.port ?? 0, on: self.loop) }
 
     func wait(_ condition: @escaping () -> Bool) -> Bool { self.loop.run(until: condition) }
 
-    func answer(_ index: Int, _ text: String) {
-        self.front.answer(self.requests[index].id, status: 200, .json, Array(text.utf8))
+    func respond(_ index: Int, _ text: String) {
+        self.front.respond(to: self.requests[index].id, status: 200, contentType: .json, body: Array(text.utf8))
     }
 
-    func answer(operation index: Int, bytes: Int = 2) {
+    func respond(operation index: Int, bytes: Int = 2) {
         let body = [UInt8](repeating: 0x20, count: bytes)
-        self.front.answer(
-            self.taken.operations[index].id,
-            .relayed(status: 200, fields: [], body: body)
+        self.front.respond(
+            to: self.taken.operations[index].id,
+            with: .relayed(status: 200, fields: [], body: body)
         )
     }
 
@@ -77,7 +77,7 @@ private final class World {
     func checkHealth() {
         let check = self.client()
         check.send(Self.get("/"))
-        #expect(self.wait { check.answers.count == 1 })
+        #expect(self.wait { check.responses.count == 1 })
     }
 
     static let scan = World.operation("Scan")
@@ -102,10 +102,10 @@ private final class World {
         for index in 0..<5 {
             #expect(world.wait { world.requests.count > index })
             #expect(world.requests.count == index + 1)
-            world.answer(index, "\(index)")
+            world.respond(index, "\(index)")
         }
-        #expect(world.wait { client.answers.count == 5 })
-        #expect(client.answers.map(\.body) == ["0", "1", "2", "3", "4"])
+        #expect(world.wait { client.responses.count == 5 })
+        #expect(client.responses.map(\.body) == ["0", "1", "2", "3", "4"])
     }
 
     @Test("a client that does not read is given no more answers, and all of them once it does")
@@ -113,47 +113,47 @@ private final class World {
         let world = try World()
         let client = world.crowd(1, World.getItem + World.getItem)[0]
         client.tcp?.pauseReading()
-        world.answer(operation: 0, bytes: 16 << 20)
+        world.respond(operation: 0, bytes: 16 << 20)
         world.checkHealth()
         #expect(world.operations == 1)
         client.tcp?.resumeReading()
         #expect(world.wait { world.operations == 2 })
-        world.answer(operation: 1)
-        #expect(world.wait { client.answers.count == 2 })
+        world.respond(operation: 1)
+        #expect(world.wait { client.responses.count == 2 })
     }
 
     @Test("answers that nobody reads are bounded over all connections: the oldest goes")
     func unread() throws {
-        var limits = FrontLimits()
+        var limits = NodeServerLimits()
         limits.unreadBytesMax = 17 << 20
-        limits.unreadPatience = 0
-        limits.patience.sweepInterval = 1_000_000
+        limits.unreadTimeout = 0
+        limits.timeouts.sweepInterval = 1_000_000
         let world = try World(limits)
         let clients = (0..<2).map { _ in world.crowd(1, World.getItem)[0] }
         for (index, client) in clients.enumerated() {
             client.tcp?.pauseReading()
-            world.answer(operation: index, bytes: 16 << 20)
+            world.respond(operation: index, bytes: 16 << 20)
             world.checkHealth()
         }
         let turn = world.loop.turn
         #expect(world.wait { world.loop.turn > turn + 10 })
         for client in clients { client.tcp?.resumeReading() }
-        #expect(world.wait { clients[0].isClosed && clients[1].answers.count == 1 })
-        #expect(clients[0].answers.isEmpty)
+        #expect(world.wait { clients[0].isClosed && clients[1].responses.count == 1 })
+        #expect(clients[0].responses.isEmpty)
     }
 
     @Test("an answer that is too long to be sent becomes an error that says so")
     func tooLong() throws {
-        var limits = FrontLimits()
+        var limits = NodeServerLimits()
         #expect(
-            limits.answerBytesMax + limits.backlogBytesMax < TCPConnection.outboundBytesMaxDefault
+            limits.responseBytesMax + limits.backlogBytesMax < TCPConnection.outboundBytesMaxDefault
         )
-        limits.answerBytesMax = 1_000
+        limits.responseBytesMax = 1_000
         let world = try World(limits)
         let client = world.crowd(1, World.getItem)[0]
-        world.answer(operation: 0, bytes: 1_001)
-        #expect(world.wait { client.answers.count == 1 })
-        #expect(client.answers[0].status == 400 && client.answers[0].body.contains("fewer items"))
+        world.respond(operation: 0, bytes: 1_001)
+        #expect(world.wait { client.responses.count == 1 })
+        #expect(client.responses[0].status == 400 && client.responses[0].body.contains("fewer items"))
     }
 
     @Test("a turn takes in a slice of what is ready, however much that is")
@@ -167,12 +167,12 @@ private final class World {
     }
 
     @Test("only so much of scans and of large requests is under way, and others pass them")
-    func underWay() throws {
+    func inFlight() throws {
         let padding = String(repeating: "x", count: 2_000)
         let put = World.operation("PutItem", #","Item":{"pk":{"S":"\#(padding)"}}"#)
         let select = World.operation("ExecuteStatement", #","Statement":"SELECT * FROM music""#)
         for request in [World.scan, put, select] {
-            var limits = FrontLimits()
+            var limits = NodeServerLimits()
             limits.scansMax = 2
             limits.smallBodyBytesMax = 1_000
             limits.largeBytesMax = 3_000
@@ -182,19 +182,19 @@ private final class World {
             let other = world.crowd(1, World.getItem)[0]
             #expect(world.wait { world.operations >= 3 })
             try #require(world.operations == 3 && !world.taken.operations[2].isScan)
-            world.answer(operation: 2)
-            #expect(world.wait { other.answers.count == 1 })
+            world.respond(operation: 2)
+            #expect(world.wait { other.responses.count == 1 })
             for index in [0, 1, 3, 4, 5] {
                 try #require(world.wait { world.operations > index })
-                world.answer(operation: index)
+                world.respond(operation: index)
             }
-            #expect(world.wait { crowd.allSatisfy { $0.answers.count == 1 } })
+            #expect(world.wait { crowd.allSatisfy { $0.responses.count == 1 } })
         }
     }
 
     @Test("statements that write do not wait for each other, or for those that read")
     func writingStatements() throws {
-        var limits = FrontLimits()
+        var limits = NodeServerLimits()
         limits.scansMax = 1
         let world = try World(limits)
         let texts = ["SELECT * FROM music", "DELETE FROM music WHERE pk = 'a'"]
@@ -206,28 +206,28 @@ private final class World {
 
     @Test("what has waited too long is refused, so that SDKs ask again, and is not carried out")
     func late() throws {
-        var limits = FrontLimits()
+        var limits = NodeServerLimits()
         limits.scansMax = 1
-        limits.lanes.patience = 1_000_000
+        limits.lanes.timeout = 1_000_000
         let world = try World(limits)
         let crowd = world.crowd(3, World.scan)
-        #expect(world.wait { crowd.flatMap(\.answers).count == 2 })
-        #expect(crowd.flatMap(\.answers).allSatisfy { $0.body.contains("ThrottlingException") })
+        #expect(world.wait { crowd.flatMap(\.responses).count == 2 })
+        #expect(crowd.flatMap(\.responses).allSatisfy { $0.body.contains("ThrottlingException") })
         #expect(world.operations == 1)
     }
 
     @Test("what waits for a client that has gone is not carried out")
     func gone() throws {
-        var limits = FrontLimits()
+        var limits = NodeServerLimits()
         limits.scansMax = 1
         let world = try World(limits)
         let clients = (0..<3).map { _ in world.crowd(1, World.scan)[0] }
         clients[1].tcp?.abort()
         world.checkHealth()
-        world.answer(operation: 0)
+        world.respond(operation: 0)
         try #require(world.wait { world.operations == 2 })
-        world.answer(operation: 1)
-        #expect(world.wait { clients[2].answers.count == 1 })
+        world.respond(operation: 1)
+        #expect(world.wait { clients[2].responses.count == 1 })
     }
 
     @Test("nothing behind Connection: close is carried out, and the answer arrives")
@@ -241,9 +241,9 @@ private final class World {
         client.send(Array(last.utf8) + operation)
         #expect(world.wait { world.requests.count == 1 })
         client.send(operation)
-        world.loop.timer(afterNanoseconds: 5_000_000) { world.answer(0, "done") }
+        world.loop.timer(afterNanoseconds: 5_000_000) { world.respond(0, "done") }
         #expect(world.wait { client.isClosed })
-        #expect(client.answers.map(\.body) == ["done"])
+        #expect(client.responses.map(\.body) == ["done"])
         #expect(world.operations == 0)
     }
 
@@ -254,16 +254,16 @@ private final class World {
         client.send(World.get("/_atoll/slow") + Array("nonsense\r\n".utf8))
         #expect(world.wait { world.requests.count == 1 })
         client.send(Array("more\r\n".utf8))
-        world.loop.timer(afterNanoseconds: 5_000_000) { world.answer(0, "slow") }
+        world.loop.timer(afterNanoseconds: 5_000_000) { world.respond(0, "slow") }
         #expect(world.wait { client.isClosed })
-        #expect(client.answers.map(\.status) == [200, 400])
+        #expect(client.responses.map(\.status) == [200, 400])
     }
 
     @Test("a request that does not become whole ends its connection, a silent one stays")
     func unfinished() throws {
-        var limits = FrontLimits()
-        limits.patience.request = 30_000_000
-        limits.patience.sweepInterval = 5_000_000
+        var limits = NodeServerLimits()
+        limits.timeouts.request = 30_000_000
+        limits.timeouts.sweepInterval = 5_000_000
         let world = try World(limits)
         let silent = world.client()
         let waiting = world.client()
@@ -271,18 +271,18 @@ private final class World {
         waiting.send(World.get("/_atoll/slow"))
         half.send(World.get("/") + Array("POST / HTTP/1.1\r\nHost: h\r\n".utf8))
         #expect(world.wait { half.isClosed })
-        #expect(half.answers.map(\.status) == [200])
+        #expect(half.responses.map(\.status) == [200])
         #expect(!silent.isClosed && !waiting.isClosed)
         silent.send(World.get("/"))
-        world.answer(0, "slow")
-        #expect(world.wait { silent.answers.count == 1 && waiting.answers.count == 1 })
+        world.respond(0, "slow")
+        #expect(world.wait { silent.responses.count == 1 && waiting.responses.count == 1 })
     }
 
     @Test("when all places are taken, the quietest connection makes room")
     func makesRoom() throws {
-        var limits = FrontLimits()
+        var limits = NodeServerLimits()
         limits.connectionsMax = 3
-        limits.patience.idle = 0
+        limits.timeouts.idle = 0
         let world = try World(limits)
         let waiting = world.client()
         waiting.send(World.get("/_atoll/slow"))
@@ -291,10 +291,10 @@ private final class World {
         #expect(world.wait { silent.allSatisfy { $0.tcp != nil } })
         let check = world.client()
         check.send(World.get("/"))
-        #expect(world.wait { check.answers.count == 1 })
+        #expect(world.wait { check.responses.count == 1 })
         #expect(world.wait { silent.contains { $0.isClosed } })
         #expect(silent.count { $0.isClosed } == 1 && !waiting.isClosed)
-        world.answer(0, "slow")
-        #expect(world.wait { waiting.answers.count == 1 })
+        world.respond(0, "slow")
+        #expect(world.wait { waiting.responses.count == 1 })
     }
 }

@@ -9,17 +9,17 @@ import Testing
         let loop = try EventLoop()
         var leased: Set<UInt64> = [2]
         var answered: [UInt64] = []
-        let commands = FunctionCommands(
+        let commands = TriggerCommandRunner(
             loop,
             FunctionFiles("/nonexistent"),
             environment: [],
             mayBegin: { leased.contains($0) },
-            answered: { call, _ in answered.append(call) }
+            onResult: { call, _ in answered.append(call) }
         )
         for call in [1, 2] as [UInt64] {
             let words = call == 1 ? ["/nonexistent/command"] : ["/bin/true"]
-            commands.take(
-                .init(call: call, function: "f", words: words, directory: "/", path: "", event: [])
+            commands.enqueue(
+                .init(call: call, function: "f", arguments: words, directory: "/", path: "", event: [])
             )
         }
         // The first would have failed at once.

@@ -50,23 +50,23 @@ private final class World {
             loop: loop,
             selfID: NodeID(0),
             clusterKey: Self.key,
-            terms: FormatTerms(formats) { format in
+            negotiator: FormatNegotiator(formats) { format in
                 seen.events.append("holds \(format)")
                 return format < 13
             },
             ports: [0] + self.listeners.map(\.port),
             names: members.map(\.name),
             links: members.map { _ in LinkSettings(latency: latency) },
-            fault: { message, sender in
-                message.fault(from: sender, in: layout, wall: WallTime(nanoseconds: 1 << 60))
+            validate: { message, sender in
+                message.validationError(from: sender, in: layout, wall: WallTime(nanoseconds: 1 << 60))
             },
             deliver: { message, sender, _ in
                 guard case .probe(let id, _) = message else { return }
                 seen.events.append("\(sender.index) says \(id)")
             },
-            changed: { event in
+            onConnectionEvent: { event in
                 if case .connected(let node) = event { seen.events.append("\(node.index) dialled") }
-                if case .heard(let node) = event { seen.events.append("\(node.index) connected") }
+                if case .inboundConnected(let node) = event { seen.events.append("\(node.index) connected") }
             },
             report: { seen.reports.append($0) }
         )
@@ -211,7 +211,7 @@ private final class World {
         #expect(world.wait { world.dialled.count == 2 } && agreed() == [])
         for (dialled, newest) in zip(world.dialled, [11, 14] as [UInt16]) {
             dialled.stream.write(
-                FrameFormat.answer(Formats(oldest: 10, written: 10, newest: newest))
+                FrameFormat.helloResponse(Formats(oldest: 10, written: 10, newest: newest))
             )
         }
         #expect(world.wait { agreed() == [11, 12] })
@@ -223,7 +223,7 @@ private final class World {
     func withheld() throws {
         let world = try World()
         let news = Message.capacity(
-            CapacityNews(.spending, [.init(TableID(4), .read, whole: 5, peak: 0)])
+            CapacityUpdate(.spending, [.init(TableID(4), .read, total: 5, peak: 0)])
         )
         let reading = Message.clockReading(at: .zero, wall: WallTime(nanoseconds: 1))
         let probe = Message.probe(id: 1, sentAt: .zero)
@@ -242,7 +242,7 @@ private final class World {
         sendAll()
         for (dialled, newest) in zip(world.dialled, [12, 13] as [UInt16]) {
             dialled.stream.write(
-                FrameFormat.answer(Formats(oldest: 10, written: 10, newest: newest))
+                FrameFormat.helloResponse(Formats(oldest: 10, written: 10, newest: newest))
             )
         }
         let agreed = { [1, 2].compactMap { world.network.format(with: NodeID($0)) }.sorted() }
@@ -264,7 +264,7 @@ private final class World {
         let latest = Formats(oldest: 10, written: 13, newest: 13)
         let stream = world.stream(world.hello(2, latest) + world.probe(2))
         #expect(world.wait { stream.isClosed })
-        #expect(!world.events.contains("2 says 2") && world.network.terms.own == later)
+        #expect(!world.events.contains("2 says 2") && world.network.negotiator.own == later)
     }
 
     @Test("a message at fault breaks its stream, and what follows it is not delivered")

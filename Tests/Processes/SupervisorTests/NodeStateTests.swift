@@ -20,18 +20,18 @@ import Testing
     }
 
     @Test("who lost his disk is refilled until he was seen whole, also when nobody can tell")
-    func refill() {
+    func rebuild() {
         var state = NodeState(phase: "ready", report: self.report())
         #expect(state.text == "ready")
-        state.filling = .init()
-        state.filling?.refilling = 1
+        state.rebuildProgress = .init()
+        state.rebuildProgress?.refilling = 1
         #expect(state.text == "refilling")
         // The leader of what is refilled has died.
-        state.filling?.refilling = 0
+        state.rebuildProgress?.refilling = 0
         #expect(state.text == "ready")
-        state.isRefilled = false
+        state.isRebuilt = false
         #expect(state.text == "refilling")
-        state.filling = nil
+        state.rebuildProgress = nil
         #expect(state.text == "refilling")
         state.phase = "starting"
         #expect(state.text == "starting")
@@ -53,7 +53,7 @@ import Testing
     }
 
     @Test("how far a refill is, or that nobody knows")
-    func figures() {
+    func metrics() {
         func line(_ copies: RebuildProgress?) -> String {
             let node = ClusterStatus.Node { ($0.state, $0.copies) = ("refilling", copies) }
             return StatusView(.init { $0.regions = [.init { $0.nodes = [node] }] }, .plain).text
@@ -78,7 +78,7 @@ import Testing
         }
         let region = ClusterStatus.Region { ($0.outage, $0.nodes) = (outage, nodes) }
         let status = ClusterStatus { ($0.regions, $0.gateway.state) = ([region], gateway) }
-        return ClusterWord.text(phase: "ready", of: status, isImpaired: isImpaired)
+        return ClusterHealthLabel.text(phase: "ready", of: status, isImpaired: isImpaired)
     }
 
     @Test("it is ready when every node is, and degraded while one is refilled")
@@ -93,13 +93,13 @@ import Testing
     }
 }
 
-@Suite("The progress of a refill goes back only when a copy is lost") struct RefillMarkTests {
-    private func whole(_ looks: [(whole: Int, refilling: Int, placed: Int)]) -> [Int] {
-        var mark = RefillMark()
+@Suite("The progress of a refill goes back only when a copy is lost") struct RebuildMarkTests {
+    private func whole(_ looks: [(whole: Int, rebuilding: Int, placed: Int)]) -> [Int] {
+        var mark = RebuildWatermark()
         return looks.map { look in
             var filling = RebuildProgress()
             (filling.whole, filling.refilling, filling.placed) = look
-            return mark.take(filling).whole
+            return mark.merge(filling).whole
         }
     }
 

@@ -15,9 +15,9 @@ import Testing
     }
 
     /// Without an item it is a large one.
-    private static func entry(_ item: JSONValue?, stamp: JSONValue = "1.0") -> JSONValue {
+    private static func entry(_ item: JSONValue?, timestamp: JSONValue = "1.0") -> JSONValue {
         var entry: JSONValue = [
-            "table": "orders", "key": ["id": ["S": "a"]], "stamp": stamp, "ageNs": 5,
+            "table": "orders", "key": ["id": ["S": "a"]], "stamp": timestamp, "ageNs": 5,
             "leftNs": .integer(2 * Self.second),
         ]
         entry["item"] = item
@@ -46,12 +46,12 @@ import Testing
         let cases: [(entry: JSONValue, stored: JSONValue?, count: JSONValue)] = [
             (Self.entry(Self.item(10)), ["stamp": "1.0"], 0),
             (Self.entry(Self.item(12)), Self.newer, 0),
-            (Self.entry(Self.item(10), stamp: .null), Self.newer, 1),
-            (Self.entry(.null, stamp: .null), gone, 0),
-            (Self.entry(.null, stamp: .null), Self.newer, 1),
+            (Self.entry(Self.item(10), timestamp: .null), Self.newer, 1),
+            (Self.entry(.null, timestamp: .null), gone, 0),
+            (Self.entry(.null, timestamp: .null), Self.newer, 1),
             (Self.entry(Self.item(10)), gone, 1),
             (Self.entry(nil), ["stamp": "2.1"], 1),
-            (Self.entry(nil, stamp: .null), ["stamp": "2.1"], .null),
+            (Self.entry(nil, timestamp: .null), ["stamp": "2.1"], .null),
             (Self.entry(Self.item(10)), nil, .null),
         ]
         for (entry, stored, count) in cases {
@@ -61,10 +61,10 @@ import Testing
 
     @Test func aWriteThatPassesThroughIsNotStale() {
         let old = Self.entry(Self.item(10))
-        var (underWay, younger) = (old, old)
-        underWay["isWritten"] = true
+        var (inFlight, younger) = (old, old)
+        inFlight["isWritten"] = true
         younger["ageNs"] = 1
-        for again in [[underWay], [younger], [Self.entry(Self.item(12), stamp: "2.1")], []] {
+        for again in [[inFlight], [younger], [Self.entry(Self.item(12), timestamp: "2.1")], []] {
             let sample = StaleSample(
                 [old.filled()],
                 stored: [Self.newer.filled() as NodeAPI.Peek.Item],
@@ -97,13 +97,13 @@ import Testing
         return json.filled()
     }
 
-    @Test func aNodeThatDoesNotAnswerIsUnknown() {
+    @Test func aNodeThatDoesNotResponseIsUnknown() {
         let report = Self.report(Self.node("a", hits: 3), Self.silent)
         #expect(report.totals?.base.hits == 3 && report.totals?.extra.isWhole == false)
         #expect(Self.report(Self.silent).totals == nil)
-        var ledger = CacheLedger()
-        ledger.take([report], now: 0)
-        #expect(ledger.recent(report) == nil)
+        var ledger = CacheCounterTracker()
+        ledger.record([report], now: 0)
+        #expect(ledger.recentCounts(of: report) == nil)
         let cluster = SupervisorAPI.DaxUse.Cluster(report, .init { $0.totals = report.totals })
         let text = CacheView(.init { $0.clusters = [cluster] }, .plain).text
         for words in ["75 %", "counters are missing for b", "stale: unknown"] {
@@ -112,49 +112,49 @@ import Testing
     }
 
     @Test func savingsOutlastARestartAndCountOnce() {
-        var ledger = CacheLedger()
+        var ledger = CacheCounterTracker()
         let nodes = [
             Self.node("b", uptime: 5, hits: 10), Self.node("b", uptime: 4, hits: 8), Self.silent,
             Self.node("b", uptime: 7, hits: 12), Self.node("b", pid: 2, hits: 20),
         ]
-        for node in nodes { ledger.take([Self.report(node)], now: Self.second) }
+        for node in nodes { ledger.record([Self.report(node)], now: Self.second) }
         let (savings, ended) = ledger.takeSavings()
         #expect(savings.map(\.halfUnits) == [32] && ended == ["b"])
         let again = ledger.takeSavings()
         #expect(again.savings.isEmpty)
         let last = Self.report(nodes[4])
-        #expect(ledger.recent(last)?.hits == 32)
-        ledger.take([last], now: 11 * Self.second)
-        #expect(ledger.recent(last)?.hits == 0)
+        #expect(ledger.recentCounts(of: last)?.hits == 32)
+        ledger.record([last], now: 11 * Self.second)
+        #expect(ledger.recentCounts(of: last)?.hits == 0)
     }
 
     @Test func theNodeThatServesIsSampled() {
-        var ledger = CacheLedger()
+        var ledger = CacheCounterTracker()
         let report = Self.report(Self.node("a", hits: 1), Self.node("b", hits: 9))
-        ledger.take([report], now: 0)
-        #expect(ledger.busiest(report) == "b")
-        #expect(ledger.busiest(Self.report(Self.node("a", hits: 1), Self.silent)) == "a")
-        ledger.take([report], now: 11 * Self.second)
-        #expect(ledger.busiest(report) == "a")
+        ledger.record([report], now: 0)
+        #expect(ledger.busiestNode(of: report) == "b")
+        #expect(ledger.busiestNode(of: Self.report(Self.node("a", hits: 1), Self.silent)) == "a")
+        ledger.record([report], now: 11 * Self.second)
+        #expect(ledger.busiestNode(of: report) == "a")
         var full = Self.node("c", hits: 0)
         full["status"]?["items"] = 1
         let restarted = Self.report(Self.node("a", pid: 2, hits: 5), full)
-        ledger.take([restarted], now: 12 * Self.second)
-        #expect(ledger.busiest(restarted) == "c")
+        ledger.record([restarted], now: 12 * Self.second)
+        #expect(ledger.busiestNode(of: restarted) == "c")
     }
 
     @Test func eventsAreFewAndNeverOfWhatIsUnknown() {
         let old = Self.entry(Self.item(10))
         let (stale, blind) = (Self.sample(old, Self.newer), Self.sample(old, nil))
         let fresh = Self.sample(old, ["stamp": "1.0"])
-        let looks: [(primary: JSONValue, sample: StaleSample?, at: UInt64, [FilmEvent.Kind])] = [
+        let looks: [(primary: JSONValue, sample: StaleSample?, at: UInt64, [TimelineEvent.Kind])] = [
             ("a", fresh, 0, []), ("a", stale, 1, [.cache]), ("a", stale, 2, []),
             ("a", blind, 3, []), (.null, nil, 4, []), ("b", fresh, 5, [.node, .heal]),
             ("b", stale, 6, []), ("b", stale, 11, [.cache]),
         ]
-        var news = CacheNews()
+        var news = CacheEventDetector()
         for (primary, sample, at, kinds) in looks {
-            let told = news.look(Self.report(primary: primary), sample, now: at * Self.second)
+            let told = news.detectEvents(in: Self.report(primary: primary), sample: sample, now: at * Self.second)
             #expect(told.map(\.kind) == kinds)
         }
     }

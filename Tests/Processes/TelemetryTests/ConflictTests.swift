@@ -39,60 +39,60 @@ private func conflict(
     @Test("what several regions decided is one entry; numbers follow the decisions")
     func merging() {
         var index = ConflictIndex()
-        index.take([conflict(1, key: "x", at: 30), conflict(2, key: "y", at: 90)], of: self.us)
-        index.take([conflict(1, key: "x", at: 20), conflict(2, key: "z", at: 10)], of: self.eu)
-        #expect(index.settle { _, _ in true })
+        index.append([conflict(1, key: "x", at: 30), conflict(2, key: "y", at: 90)], of: self.us)
+        index.append([conflict(1, key: "x", at: 20), conflict(2, key: "z", at: 10)], of: self.eu)
+        #expect(index.assignNumbers { _, _ in true })
         #expect(index.latest().total == 3)
         let latest = index.latest(max: 2).entries
         #expect(latest.map(\.number) == [3, 2] && latest.map(\.decidedAt) == [90, 20])
-        #expect(index.entry(2)?.places == [self.us: 1, self.eu: 1])
-        #expect(index.read(self.us) == 2 && index.read(self.eu) == 2)
-        #expect(!index.settle { _, _ in true }, "nothing new")
+        #expect(index.entry(2)?.positions == [self.us: 1, self.eu: 1])
+        #expect(index.readPosition(of: self.us) == 2 && index.readPosition(of: self.eu) == 2)
+        #expect(!index.assignNumbers { _, _ in true }, "nothing new")
     }
 
     /// In "eu" another write followed the first winner before the loser came.
     @Test("a write that lost to several others is one, told with the newest of them")
     func oneLoss() throws {
         var index = ConflictIndex()
-        index.take([conflict(1, key: "x", at: 30, margin: 5)], of: self.us)
-        _ = index.settle { _, _ in true }
-        index.take([conflict(2, key: "y", at: 40)], of: self.us)
-        index.take([conflict(1, key: "x", at: 50, margin: 9)], of: self.eu)
-        _ = index.settle { _, _ in true }
+        index.append([conflict(1, key: "x", at: 30, margin: 5)], of: self.us)
+        _ = index.assignNumbers { _, _ in true }
+        index.append([conflict(2, key: "y", at: 40)], of: self.us)
+        index.append([conflict(1, key: "x", at: 50, margin: 9)], of: self.eu)
+        _ = index.assignNumbers { _, _ in true }
         #expect(index.latest().entries.map(\.number) == [1, 2])
         let entry = try #require(index.entry(1))
-        #expect(entry.places == [self.eu: 1] && entry.regions == ["eu", "us"])
+        #expect(entry.positions == [self.eu: 1] && entry.regions == ["eu", "us"])
         // What cannot be asked now does not hide what others tell.
         #expect(
-            index.latest { $0 == self.us }.entries.map(\.places) == [[self.us: 2], [self.us: 1]]
+            index.latest { $0 == self.us }.entries.map(\.positions) == [[self.us: 2], [self.us: 1]]
         )
         let text = index.text
         #expect(text.split(separator: "\n").count == 3, "the next number and two writes")
         var again = ConflictIndex(text: text)
-        again.take([conflict(1, key: "x", at: 50, margin: 9)], of: self.eu)
-        _ = again.settle { _, _ in true }
+        again.append([conflict(1, key: "x", at: 50, margin: 9)], of: self.eu)
+        _ = again.assignNumbers { _, _ in true }
         #expect(again.latest().entries.map(\.number) == [1])
     }
 
     @Test("what only a region has that cannot be asked is not listed, and keeps its number")
     func unreadable() {
         var index = ConflictIndex()
-        index.take([conflict(1, key: "x", at: 30), conflict(2, key: "y", at: 90)], of: self.us)
-        index.take([conflict(1, key: "x", at: 20)], of: self.eu)
-        _ = index.settle { _, _ in true }
+        index.append([conflict(1, key: "x", at: 30), conflict(2, key: "y", at: 90)], of: self.us)
+        index.append([conflict(1, key: "x", at: 20)], of: self.eu)
+        _ = index.assignNumbers { _, _ in true }
         #expect(index.latest { $0 == self.eu }.entries.map(\.number) == [1])
-        #expect(index.entry(2)?.places == [self.us: 2])
+        #expect(index.entry(2)?.positions == [self.us: 2])
     }
 
     @Test("numbers of a former process go once all ledgers were read, and are not given again")
     func formerNumbers() {
         var index = ConflictIndex()
-        index.take([conflict(1, key: "x", at: 1), conflict(2, key: "y", at: 2)], of: self.us)
-        _ = index.settle { _, _ in true }
+        index.append([conflict(1, key: "x", at: 1), conflict(2, key: "y", at: 2)], of: self.us)
+        _ = index.assignNumbers { _, _ in true }
         var again = ConflictIndex(text: index.text)
-        again.take([conflict(2, key: "y", at: 2), conflict(3, key: "z", at: 3)], of: self.us)
-        _ = again.settle { _, _ in true }
-        #expect(again.forgetFormer() && !again.forgetFormer())
+        again.append([conflict(2, key: "y", at: 2), conflict(3, key: "z", at: 3)], of: self.us)
+        _ = again.assignNumbers { _, _ in true }
+        #expect(again.pruneSavedNumbers() && !again.pruneSavedNumbers())
         #expect(again.text.split(separator: "\n").count == 3, "the next number and two conflicts")
         #expect(again.latest().entries.map(\.number) == [3, 2])
     }
@@ -100,39 +100,39 @@ private func conflict(
     @Test("a number stays with its conflict when others come late, and after a new start")
     func stability() {
         var index = ConflictIndex()
-        index.take([conflict(1, key: "x", at: 30)], of: self.us)
-        _ = index.settle { _, _ in true }
-        index.take([conflict(2, key: "older", at: 10)], of: self.us)
-        _ = index.settle { _, _ in true }
+        index.append([conflict(1, key: "x", at: 30)], of: self.us)
+        _ = index.assignNumbers { _, _ in true }
+        index.append([conflict(2, key: "older", at: 10)], of: self.us)
+        _ = index.assignNumbers { _, _ in true }
         var again = ConflictIndex(text: index.text)
-        again.take(
+        again.append(
             [conflict(1, key: "new", at: 5), conflict(2, key: "x", at: 30)],
             of: self.eu
         )
-        again.take([conflict(2, key: "older", at: 10)], of: self.us)
-        _ = again.settle { _, _ in true }
+        again.append([conflict(2, key: "older", at: 10)], of: self.us)
+        _ = again.assignNumbers { _, _ in true }
         #expect(again.latest().entries.map(\.number) == [1, 2, 3])
     }
 
     @Test("its memory follows the ledgers") func memory() {
         var index = ConflictIndex()
-        index.take((1...1_000).map { conflict($0, key: "k\($0)", at: $0) }, of: self.us)
-        _ = index.settle { _, _ in true }
+        index.append((1...1_000).map { conflict($0, key: "k\($0)", at: $0) }, of: self.us)
+        _ = index.assignNumbers { _, _ in true }
         #expect((50_000...150_000).contains(index.bytes))
-        _ = index.settle { _, number in number > 990 }
+        _ = index.assignNumbers { _, number in number > 990 }
         #expect(index.bytes < 2_000)
     }
 
     @Test("what no ledger keeps is forgotten, and its number is not given again")
     func forgetting() {
         var index = ConflictIndex()
-        index.take([conflict(1, key: "x", at: 1), conflict(2, key: "y", at: 2)], of: self.us)
-        _ = index.settle { _, _ in true }
-        _ = index.settle { _, number in number > 2 }
+        index.append([conflict(1, key: "x", at: 1), conflict(2, key: "y", at: 2)], of: self.us)
+        _ = index.assignNumbers { _, _ in true }
+        _ = index.assignNumbers { _, number in number > 2 }
         #expect(index.latest().entries.isEmpty)
         index = ConflictIndex(text: index.text)
-        index.take([conflict(3, key: "z", at: 3)], of: self.us)
-        _ = index.settle { _, _ in true }
+        index.append([conflict(3, key: "z", at: 3)], of: self.us)
+        _ = index.assignNumbers { _, _ in true }
         #expect(index.latest().entries.map(\.number) == [3])
     }
 }
@@ -143,13 +143,13 @@ struct ConflictStoryTests {
         -> SupervisorAPI.Conflict
     {
         var index = ConflictIndex()
-        index.take([json], of: .init(region: "us", partition: 1))
-        _ = index.settle { _, _ in true }
-        return ConflictStory.report(try #require(index.entry(1)), json, WrongClock.log(clocks))
+        index.append([json], of: .init(region: "us", partition: 1))
+        _ = index.assignNumbers { _, _ in true }
+        return ConflictReportBuilder.report(try #require(index.entry(1)), json, WrongClock.log(clocks))
     }
 
     private func text(_ story: SupervisorAPI.Conflict) -> String? {
-        ConflictView.wrongClock(story)
+        ConflictView.clockSkewNote(story)
     }
 
     @Test("only what differs is told")
@@ -248,13 +248,13 @@ struct ConflictStoryTests {
     @Test("wrong clocks are remembered by the next start, and end with their processes")
     func remembered() {
         var log = WrongClock.log([WrongClock("ap", 5), WrongClock("us", 1, until: 50)])
-        var again = ClockLog(regions: ["ap"])
-        again.take(log.text, endedBy: 120)
+        var again = ClockSkewLog(regions: ["ap"])
+        again.load(log.text, endedBy: 120)
         #expect(again.spans.map(\.until) == [120, 50_000_000_000])
         // Told again what it is, a clock is wrong since the same time.
         let effect = ClockSettings(offsetNanoseconds: 5_000_000_000)
-        log.begin("ap-a", of: "ap", effect, at: 7)
-        log.settle("ap-a", effect, at: 8)
+        log.willSetClock("ap-a", of: "ap", effect, at: 7)
+        log.didSetClock("ap-a", effect, at: 8)
         #expect(log.spans.count == 2 && log.spans[0].until == nil)
     }
 }
@@ -282,15 +282,15 @@ private struct WrongClock: Sendable {
     }
 
     /// Of regions with one node each, or two where a node is named.
-    static func log(_ clocks: [WrongClock]) -> ClockLog {
+    static func log(_ clocks: [WrongClock]) -> ClockSkewLog {
         let second: UInt64 = 1_000_000_000
         let pairs = Set(clocks.filter { $0.node != nil }.map(\.region))
-        var log = ClockLog(regions: ["us", "eu", "ap"] + pairs)
+        var log = ClockSkewLog(regions: ["us", "eu", "ap"] + pairs)
         for clock in clocks {
             let node = clock.node ?? "\(clock.region)-a"
             let effect = ClockSettings(offsetNanoseconds: clock.offset * Int64(second))
-            log.begin(node, of: clock.region, effect, at: clock.from * second)
-            if let until = clock.until { log.settle(node, ClockSettings.exact, at: until * second) }
+            log.willSetClock(node, of: clock.region, effect, at: clock.from * second)
+            if let until = clock.until { log.didSetClock(node, ClockSettings.exact, at: until * second) }
         }
         return log
     }
@@ -301,19 +301,19 @@ private struct WrongClock: Sendable {
     func moments() {
         let noon: UInt64 = 1_797_508_800_857_000_000  // 2026-12-17T12:00:00.857Z
         let hour: UInt64 = 3_600_000_000_000
-        #expect(TimeText.moment(noon, now: noon + hour, offset: 0) == "12:00:00.857")
-        #expect(TimeText.moment(noon, now: noon + hour, offset: 3_600) == "13:00:00.857")
+        #expect(TimeText.localTime(noon, now: noon + hour, offset: 0) == "12:00:00.857")
+        #expect(TimeText.localTime(noon, now: noon + hour, offset: 3_600) == "13:00:00.857")
         let tomorrow = noon + 13 * hour
-        #expect(TimeText.moment(noon, now: tomorrow, offset: 0) == "2026-12-17 12:00:00.857")
-        #expect(TimeText.moment(noon, now: tomorrow, offset: -7_200) == "10:00:00.857")
+        #expect(TimeText.localTime(noon, now: tomorrow, offset: 0) == "2026-12-17 12:00:00.857")
+        #expect(TimeText.localTime(noon, now: tomorrow, offset: -7_200) == "10:00:00.857")
     }
 }
 
 @Suite("A ledger that falls silent is not an empty one", .serialized) struct LedgerSilenceTests {
     /// Two nodes; the first is said to lead partition 1 of "us", and partition 2 of "eu" the other.
-    private static func census() -> ChangeCensus {
-        var census = ChangeCensus(regions: ["us", "eu"])
-        let answers = [1, 2].map { partition -> JSONValue in
+    private static func summary() -> ClusterReplicationSummary {
+        var summary = ClusterReplicationSummary(regions: ["us", "eu"])
+        let responses = [1, 2].map { partition -> JSONValue in
             let regions: JSONValue = [["region": "us"], ["region": "eu"]]
             let lead: JSONValue = ["term": 1, "ways": [], "conflicts": 2, "conflictsKept": 2]
             return [
@@ -326,16 +326,16 @@ private struct WrongClock: Sendable {
                 ],
             ]
         }
-        census.take(answers.map { $0.filled() as NodeAPI.Changes }, askedAt: 1, heardAt: 2)
-        return census
+        summary.record(responses.map { $0.filled() as NodeAPI.Changes }, polledAt: 1, receivedAt: 2)
+        return summary
     }
 
     /// What `conflicts` says when the leader in "us" gives so many answers and no more.
-    private static func report(answers: Int) throws -> JSONValue {
+    private static func report(responses: Int) throws -> JSONValue {
         try MainLoop.run { _ in
             let path = "/tmp/atoll-ledger-\(UInt64.random(in: 0...UInt64.max))"
-            var left = answers
-            let nodes = LedgerNodes(look: { Self.census() }) { node, _, after in
+            var left = responses
+            let nodes = ConflictLedgerSource(poll: { Self.summary() }) { node, _, after in
                 if node == 0 {
                     guard left > 0 else { return nil }
                     left -= 1
@@ -346,24 +346,24 @@ private struct WrongClock: Sendable {
                 ]
                 return Array(all.dropFirst(Int(after)))
             }
-            let clocks = ClockArchive(regions: ["us", "eu"], path: path + ".clocks")
-            let report = await ConflictArchive(nodes, clocks, path: path).latest(max: 10)
+            let clocks = ClockSkewStore(regions: ["us", "eu"], path: path + ".clocks")
+            let report = await ConflictCollector(nodes, clocks, path: path).latest(max: 10)
             unlink(path)
             return JSONValue(encoding: report)
         }
     }
 
     @Test("all is told while all answer", arguments: [2, 3])
-    func whole(answers: Int) throws {
-        let report = try Self.report(answers: answers)
+    func whole(responses: Int) throws {
+        let report = try Self.report(responses: responses)
         #expect(report["silent"] == [] && report["total"] == 3)
         #expect(report["conflicts"]?.array?.count == 3)
     }
 
     @Test("a leader that gives way between two questions makes its region silent")
     func silent() throws {
-        for answers in 0...1 {
-            let report = try Self.report(answers: answers)
+        for responses in 0...1 {
+            let report = try Self.report(responses: responses)
             #expect(report["silent"] == ["us"])
             // What the other region decided too is told by that one.
             let keys = report["conflicts"]?.array?.compactMap { $0["key"]?["pk"]?["S"]?.string }

@@ -4,24 +4,24 @@ import Telemetry
 import Testing
 
 /// What nodes answer to `GET /_atoll/copies`; each a region of three, `r-a`, `r-b` and `r-c`.
-private enum Answers {
+private enum Responses {
     /// A node that leads nothing but what is given.
     static func node(
         _ incarnation: UInt32,
         groups: [UInt64] = [0, 5, 7],
         led: [UInt64] = [],
-        refills: [NodeAPI.Copies.Refill] = [],
+        rebuilds: [NodeAPI.Copies.Refill] = [],
         accounts: [NodeAPI.Copies.Account] = [],
         endangered: [NodeAPI.Copies.Group] = []
     ) -> NodeAPI.Copies {
         .init {
             ($0.incarnation, $0.catalogVersion) = (incarnation, incarnation == 0 ? 0 : 9)
-            ($0.groups, $0.led, $0.refills, $0.accounts) = (groups, led, refills, accounts)
+            ($0.groups, $0.led, $0.refills, $0.accounts) = (groups, led, rebuilds, accounts)
             $0.endangered = .init { ($0.count, $0.groups) = (endangered.count, endangered) }
         }
     }
 
-    static func refill(_ node: String, _ incarnation: UInt32, whole: Int, of led: Int)
+    static func rebuild(_ node: String, _ incarnation: UInt32, whole: Int, of led: Int)
         -> NodeAPI.Copies.Refill
     {
         .init {
@@ -48,11 +48,11 @@ private enum Answers {
     }
 
     /// Of as many nodes as there are answers; nil for one that gives none.
-    static func report(_ answers: [NodeAPI.Copies?]) -> CopyReport {
+    static func report(_ responses: [NodeAPI.Copies?]) -> ReplicaHealthReport {
         let nodes = ["r-a", "r-b", "r-c"]
-        var report = CopyReport(members: nodes.map { ($0, "r") })
-        for (node, answer) in zip(nodes, answers) {
-            if let answer { report.take(answer, of: node) }
+        var report = ReplicaHealthReport(members: nodes.map { ($0, "r") })
+        for (node, response) in zip(nodes, responses) {
+            if let response { report.merge(response, of: node) }
         }
         return report
     }
@@ -63,73 +63,73 @@ private enum Answers {
 
     @Test("copies of a former life do not count, whatever a leader still believes")
     func fillings() {
-        let report = Answers.report([
-            Answers.node(2),
-            Answers.node(1, led: [0, 5], refills: [Answers.refill("r-a", 1, whole: 2, of: 2)]),
-            Answers.node(1, led: [7], refills: [Answers.refill("r-a", 2, whole: 1, of: 1)]),
+        let report = Responses.report([
+            Responses.node(2),
+            Responses.node(1, led: [0, 5], rebuilds: [Responses.rebuild("r-a", 1, whole: 2, of: 2)]),
+            Responses.node(1, led: [7], rebuilds: [Responses.rebuild("r-a", 2, whole: 1, of: 1)]),
         ])
-        let filling = report.filling(of: "r-a")
+        let filling = report.rebuildProgress(of: "r-a")
         #expect(filling?.placed == 3 && filling?.whole == 1 && filling?.refilling == 2)
-        #expect(filling?.bytes == 30 && filling?.bytesWhole == 10 && filling?.isWhole == false)
-        #expect(report.filling(of: "r-x") == nil)
+        #expect(filling?.bytes == 30 && filling?.bytesWhole == 10 && filling?.isInSync == false)
+        #expect(report.rebuildProgress(of: "r-x") == nil)
     }
 
     @Test("a group is without a leader when nobody who answers leads it")
     func leaderless() throws {
-        let report = Answers.report([
-            Answers.node(
+        let report = Responses.report([
+            Responses.node(
                 1,
                 led: [0, 7],
-                accounts: [Answers.account(5, self.first, silent: 1_200)]
+                accounts: [Responses.account(5, self.first, silent: 1_200)]
             ),
-            Answers.node(1, accounts: [Answers.account(5, self.first)]),
+            Responses.node(1, accounts: [Responses.account(5, self.first)]),
         ])
         let group = try #require(report.leaderless.first)
         #expect(report.leaderless.count == 1 && group.name == "music 5")
         // Whoever knew a leader last knows best.
         #expect(group.silentMilliseconds == 1_200 && !group.isLost && !group.isFollowed)
         #expect(!report.isDead("r"))
-        let told = LeaderlessGroups.told(of: report.leaderless)
+        let told = LeaderlessGroupSummary.summarize(report.leaderless)
         #expect(told.map(\.text) == ["r: music 5 has had no leader for at least 1.2 s"])
     }
 
     @Test("nobody is told of an election, nor of a leader that is only not heard here")
     func transients() {
         let accounts = [
-            Answers.account(0, self.first, silent: 300),
-            Answers.account(5, self.first, leader: "r-c"),
-            Answers.account(7, self.first, silent: 2_000),
+            Responses.account(0, self.first, silent: 300),
+            Responses.account(5, self.first, leader: "r-c"),
+            Responses.account(7, self.first, silent: 2_000),
         ]
-        let report = Answers.report([Answers.node(1, accounts: accounts)])
+        let report = Responses.report([Responses.node(1, accounts: accounts)])
         #expect(report.leaderless.map(\.isFollowed) == [false, true, false])
-        #expect(LeaderlessGroups.told(of: report.leaderless).map(\.names) == [["music 7"]])
+        #expect(LeaderlessGroupSummary.summarize(report.leaderless).map(\.names) == [["music 7"]])
     }
 
     @Test("a region whose catalog lost a majority is dead, one with two of three copies is not")
     func dead() {
         // The disks of a and then b were lost while a was refilled.
-        let rest = Answers.node(1, accounts: [Answers.account(0, [("r-b", 1), ("r-c", 1)])])
-        let dead = Answers.report([Answers.node(2), Answers.node(0), rest])
+        let rest = Responses.node(1, accounts: [Responses.account(0, [("r-b", 1), ("r-c", 1)])])
+        let dead = Responses.report([Responses.node(2), Responses.node(0), rest])
         #expect(dead.isDead("r") && dead.leaderless[0].lostDisks == ["r-b"])
-        let one = Answers.node(1, accounts: [Answers.account(0, self.first)])
-        #expect(!Answers.report([Answers.node(0), one, one]).isDead("r"))
-        #expect(Answers.report([Answers.node(0), Answers.node(0), Answers.node(0)]).isDead("r"))
+        let one = Responses.node(1, accounts: [Responses.account(0, self.first)])
+        #expect(!Responses.report([Responses.node(0), one, one]).isDead("r"))
+        #expect(Responses.report([Responses.node(0), Responses.node(0), Responses.node(0)]).isDead("r"))
         // One that does not answer may have its disk.
-        #expect(!Answers.report([Answers.node(0), Answers.node(0)]).isDead("r"))
-        #expect(!Answers.report([nil, Answers.node(0), rest]).isDead("r"))
+        #expect(!Responses.report([Responses.node(0), Responses.node(0)]).isDead("r"))
+        #expect(!Responses.report([nil, Responses.node(0), rest]).isDead("r"))
     }
 
     @Test("what was on disks that were erased is lost, although their nodes are dead")
     func erased() {
-        let accounts = [Answers.account(0, self.first, silent: 1)]
-        let one = Answers.node(1, groups: [0], accounts: accounts)
-        var report = Answers.report([nil, nil, one])
-        #expect(LeaderlessGroups.told(of: report.leaderless).isEmpty && !report.isDead("r"))
+        let accounts = [Responses.account(0, self.first, silent: 1)]
+        let one = Responses.node(1, groups: [0], accounts: accounts)
+        var report = Responses.report([nil, nil, one])
+        #expect(LeaderlessGroupSummary.summarize(report.leaderless).isEmpty && !report.isDead("r"))
         report.erased = ["r-a"]
         #expect(!report.isDead("r"), "a majority may have its disks")
         report.erased = ["r-a", "r-b"]
         #expect(report.isDead("r") && report.leaderless[0].lostDisks == ["r-a", "r-b"])
-        var none = Answers.report([nil, nil, nil])
+        var none = Responses.report([nil, nil, nil])
         #expect(none.leaderless.isEmpty)
         none.erased = ["r-a", "r-b", "r-c"]
         #expect(none.isDead("r") && none.leaderless.map(\.name) == ["the catalog"])
@@ -138,29 +138,29 @@ private enum Answers {
 
     @Test("it is lost at once, although the survivor still has a lease")
     func leased() {
-        let accounts = [0, 5, 7].map { Answers.account($0, self.first, silent: 1) }
-        var report = Answers.report([
-            nil, nil, Answers.node(1, led: [0, 5], accounts: accounts),
+        let accounts = [0, 5, 7].map { Responses.account($0, self.first, silent: 1) }
+        var report = Responses.report([
+            nil, nil, Responses.node(1, led: [0, 5], accounts: accounts),
         ])
-        #expect(report.doubted(in: "r") == [7])
+        #expect(report.groupsToInspect(in: "r") == [7])
         report.erased = ["r-a"]
-        #expect(Set(report.doubted(in: "r")) == [0, 5, 7] && report.unled(in: "r") == [7])
+        #expect(Set(report.groupsToInspect(in: "r")) == [0, 5, 7] && report.leaderlessGroupIDs(in: "r") == [7])
         report.erased = ["r-a", "r-b"]
         #expect(report.isDead("r") && report.leaderless.filter(\.isLost).map(\.id) == [0, 5, 7])
     }
 
     @Test("many that are lost for one reason are told in one line") func toldTogether() {
         let ids = Array(UInt64(1)...12)
-        let rest = Answers.node(
+        let rest = Responses.node(
             1,
             groups: ids,
-            accounts: ids.map { Answers.account($0, self.first) }
+            accounts: ids.map { Responses.account($0, self.first) }
         )
-        let empty = Answers.node(2, groups: ids)
-        let report = Answers.report([empty, empty, rest])
-        let told = LeaderlessGroups.told(of: report.leaderless)
+        let empty = Responses.node(2, groups: ids)
+        let report = Responses.report([empty, empty, rest])
+        let told = LeaderlessGroupSummary.summarize(report.leaderless)
         #expect(
-            told.count == 1 && told[0].isLost && told[0].status(renewal: "atoll up").count == 12
+            told.count == 1 && told[0].isLost && told[0].status(resetCommands: "atoll up").count == 12
         )
         #expect(
             told.first?.text.hasPrefix("r: music 1, music 2, music 3") == true
@@ -171,9 +171,9 @@ private enum Answers {
 }
 
 @Suite("The way out of a loss") struct WayOutTests {
-    private func told(_ names: String...) -> [LeaderlessGroups] {
-        LeaderlessGroups.told(
-            of: names.enumerated().map { place, name in
+    private func told(_ names: String...) -> [LeaderlessGroupSummary] {
+        LeaderlessGroupSummary.summarize(
+            names.enumerated().map { place, name in
                 var group = LeaderlessGroup(
                     region: "r",
                     id: UInt64(place + 1),
@@ -192,7 +192,7 @@ private enum Answers {
         let told = self.told("music/by-year 2", "music/by-year 3", "art/old 1")
         try #require(told.count == 1)
         #expect(told[0].text.hasSuffix("since the disks of r-a and r-b were lost"))
-        let way = told[0].wayOut("atoll down; atoll up")
+        let way = told[0].recoveryHint("atoll down; atoll up")
         #expect(!way.contains("atoll up"))
         #expect(
             way.contains(
@@ -207,7 +207,7 @@ private enum Answers {
     func tables() throws {
         let told = self.told("music/by-year 2", "music 1")
         try #require(told.count == 1)
-        #expect(told[0].wayOut("atoll down; atoll up").hasSuffix("region: atoll down; atoll up"))
+        #expect(told[0].recoveryHint("atoll down; atoll up").hasSuffix("region: atoll down; atoll up"))
     }
 }
 
@@ -220,10 +220,10 @@ private enum Answers {
             $0.lacking = [.init { ($0.node, $0.condition) = ("r-a", "refilling") }]
         }
         let other = NodeAPI.Copies.Group { ($0.id, $0.name) = (7, "music 7") }
-        let report = Answers.report([
-            Answers.node(2),
-            Answers.node(1, led: [0, 5, 7], endangered: [group, other]),
-            Answers.node(1),
+        let report = Responses.report([
+            Responses.node(2),
+            Responses.node(1, led: [0, 5, 7], endangered: [group, other]),
+            Responses.node(1),
         ])
         let losses = report.losses(without: ["r-b"])
         #expect(losses.count == 2 && losses.names(max: 1) == "r music 5 and 1 more")
@@ -233,20 +233,20 @@ private enum Answers {
     }
 
     @Test("what nobody can say is never taken for safe") func unknown() {
-        let accounts = [Answers.account(7, self.voters, leader: "r-c")]
-        let report = Answers.report([
-            Answers.node(1, led: [0, 5], accounts: accounts), Answers.node(1, accounts: accounts),
+        let accounts = [Responses.account(7, self.voters, leader: "r-c")]
+        let report = Responses.report([
+            Responses.node(1, led: [0, 5], accounts: accounts), Responses.node(1, accounts: accounts),
         ])
         let losses = report.losses(without: ["r-b"])
         #expect(losses.groups.map(\.reason) == ["its leader does not respond"])
-        let silent = Answers.report([nil, nil, nil]).losses(without: ["r-b"])
+        let silent = Responses.report([nil, nil, nil]).losses(without: ["r-b"])
         #expect(silent.groups.map(\.reason) == ["no node in the region responds"])
     }
 
     @Test("a group that has no copy there is none of its business") func elsewhere() {
-        let accounts = [Answers.account(7, [("r-c", 1)])]
-        let report = Answers.report([
-            Answers.node(1, led: [0, 5], accounts: accounts), Answers.node(1), nil,
+        let accounts = [Responses.account(7, [("r-c", 1)])]
+        let report = Responses.report([
+            Responses.node(1, led: [0, 5], accounts: accounts), Responses.node(1), nil,
         ])
         #expect(report.losses(without: ["r-b"]).isEmpty)
         #expect(!report.losses(without: ["r-c"]).isEmpty)

@@ -6,7 +6,7 @@ import Telemetry
 import Testing
 
 @Suite("Lag of a region is merged from its nodes' counts") struct LagReportTests {
-    private func answer(_ histogram: JSONValue, count: Int, max: Int) -> NodeAPI.Lag {
+    private func respond(_ histogram: JSONValue, count: Int, max: Int) -> NodeAPI.Lag {
         let json: JSONValue = [
             "inbound": [
                 [
@@ -30,12 +30,12 @@ import Testing
     @Test("counts and backlogs add up, maxima and ages take the greater")
     func merge() {
         var report = LagReport()
-        for answer in [
-            self.answer([[10, 1], [20, 1]], count: 2, max: 7),
-            self.answer([[20, 5], [3, 2]], count: 7, max: 5),
+        for response in [
+            self.respond([[10, 1], [20, 1]], count: 2, max: 7),
+            self.respond([[20, 5], [3, 2]], count: 7, max: 5),
         ] {
-            report.addArrivals(answer.inbound)
-            report.addBacklogs(answer.outbound)
+            report.addArrivals(response.inbound)
+            report.addBacklogs(response.outbound)
         }
         #expect(report.routes == [self.route, self.back])
         #expect(report.windows[self.route]?.map(\.count) == [9])
@@ -46,10 +46,10 @@ import Testing
 
     @Test("what passed before changes were sent is told apart from the way")
     func untilSent() {
-        var answer = self.answer([[100, 3]], count: 3, max: 700)
-        answer.inbound[0].untilSent = [[UInt64(LogLinearBuckets.bucket(of: 90_000)), 3]]
+        var response = self.respond([[100, 3]], count: 3, max: 700)
+        response.inbound[0].untilSent = [[UInt64(LogLinearBuckets.bucket(of: 90_000)), 3]]
         var report = LagReport()
-        report.addArrivals(answer.inbound)
+        report.addArrivals(response.inbound)
         let median = report.entries(now: 0).first?.untilSentP50Us ?? 0
         #expect((89...91).contains(median), "\(median)")
     }
@@ -71,8 +71,8 @@ import Testing
     @Test("a count is not whole while its window reaches back to the end of a node")
     func blindness() {
         var report = LagReport()
-        report.addArrivals(self.answer([[10, 1]], count: 1, max: 7).inbound)
-        report.blindUntil = ["b": .seconds(100)]
+        report.addArrivals(self.respond([[10, 1]], count: 1, max: 7).inbound)
+        report.incompleteUntil = ["b": .seconds(100)]
         #expect(report.entries(now: .seconds(159)).first?.isWhole == false)
         #expect(report.entries(now: .seconds(161)).first?.isWhole == true)
     }

@@ -10,7 +10,7 @@ private struct Regions {
     var now: UInt64 = 1_000
     private var random: SplitMix64
     private var versions: [[String: KeyState]] = [[:], [:], [:]]
-    private var underWay: [(at: UInt64, region: Int, version: KeyState)] = []
+    private var inFlight: [(at: UInt64, region: Int, version: KeyState)] = []
     /// Versions that never arrive anywhere else.
     var loses: (String) -> Bool = { _ in false }
 
@@ -22,27 +22,27 @@ private struct Regions {
     mutating func write(_ key: String, in region: Int, isDeletion: Bool = false) {
         let version = KeyState(
             key: key,
-            stamp: .init(time: self.now, rank: region, region: Self.names[region]),
+            timestamp: .init(time: self.now, rank: region, region: Self.names[region]),
             hash: "\(self.now)",
             isDeleted: isDeletion
         )
         self.apply(version, in: region)
         guard !self.loses(key) else { return }
         for other in Self.names.indices where other != region {
-            self.underWay.append((self.now + 20 + self.random.below(80), other, version))
+            self.inFlight.append((self.now + 20 + self.random.below(80), other, version))
         }
     }
 
     private mutating func apply(_ version: KeyState, in region: Int) {
-        if let known = self.versions[region][version.key], known.stamp >= version.stamp { return }
+        if let known = self.versions[region][version.key], known.timestamp >= version.timestamp { return }
         self.versions[region][version.key] = version
     }
 
     /// A millisecond in which some of the keys are written, and some deleted, in any region.
     mutating func advance(writing keys: [String], perMille: UInt64) {
         self.now += 1
-        let arrived = self.underWay.filter { $0.at <= self.now }
-        self.underWay.removeAll { $0.at <= self.now }
+        let arrived = self.inFlight.filter { $0.at <= self.now }
+        self.inFlight.removeAll { $0.at <= self.now }
         for (_, region, version) in arrived { self.apply(version, in: region) }
         for key in keys where self.random.chance(perMille, outOf: 1_000) {
             let region = Int(self.random.below(3))
@@ -64,13 +64,13 @@ private struct Regions {
 
     func digest(_ region: Int) -> [PartitionDigest] {
         let bounds = [0] + self.cuts[region] + [256]
-        let spans = KeySpan.whole.cut(at: self.cuts[region].map(Self.place))
+        let spans = KeySpan.all.split(at: self.cuts[region].map(Self.place))
         return spans.enumerated().map { position, span in
             let (first, width) = (bounds[position], bounds[position + 1] - bounds[position])
             let cuts = (1..<4).map { Self.place(first + width * $0 / 4) }
-            let sums = span.cut(at: cuts).map { bucket in
+            let sums = span.split(at: cuts).map { bucket in
                 self.keys(region, bucket).filter { !$0.isDeleted }.reduce(UInt64(0)) {
-                    $0 &+ XXHash64.hash(Array("\($1.key) \($1.stamp.time) \($1.stamp.rank)".utf8))
+                    $0 &+ XXHash64.hash(Array("\($1.key) \($1.timestamp.time) \($1.timestamp.rank)".utf8))
                 }
             }
             return PartitionDigest(span, cuts: cuts, sums: sums, items: 0, bytes: 0)
@@ -84,7 +84,7 @@ private struct Regions {
     }
 }
 
-private func digest(_ sum: UInt64, of span: KeySpan = .whole) -> PartitionDigest {
+private func digest(_ sum: UInt64, of span: KeySpan = .all) -> PartitionDigest {
     PartitionDigest(span, cuts: [], sums: [sum], items: 1, bytes: 1)
 }
 
@@ -108,14 +108,14 @@ private func digest(_ sum: UInt64, of span: KeySpan = .whole) -> PartitionDigest
                 regions.advance(writing: self.keys, perMille: perMille)
                 digests.append(regions.digest(region))
             }
-            comparison.take(digests)
+            comparison.recordDigests(digests)
             for slice in comparison.slicesToRead(max: 4) {
                 var keys: [[KeyState]] = []
                 for region in 0..<3 {
                     regions.advance(writing: self.keys, perMille: perMille)
                     keys.append(regions.keys(region, slice))
                 }
-                comparison.take(keys, of: slice, now: regions.now)
+                comparison.recordKeys(keys, of: slice, now: regions.now)
             }
             if comparison.isEqual { return round }
             for _ in 0..<40 { regions.advance(writing: self.keys, perMille: perMille) }
@@ -149,52 +149,52 @@ private func digest(_ sum: UInt64, of span: KeySpan = .whole) -> PartitionDigest
         regions.write("old", in: 2)
         var comparison = TableComparison(regions: Regions.names)
         #expect(self.compare(&regions, &comparison, perMille: 20) == nil, "seed \(seed)")
-        #expect(comparison.isDecided(patience: 200))
-        let found = comparison.differences(patience: 200)
+        #expect(comparison.isDecided(timeout: 200))
+        let found = comparison.differences(timeout: 200)
         #expect(Set(found.map(\.key)) == ["lost", "old"], "seed \(seed)")
     }
 
     @Test("a partition without a leader's answer is neither equal nor different")
     func unanswered() {
-        let spans = KeySpan.whole.cut(at: [Regions.place(128)])
+        let spans = KeySpan.all.split(at: [Regions.place(128)])
         let (low, high) = (digest(1, of: spans[0]), digest(2, of: spans[1]))
         var comparison = TableComparison(regions: ["a", "b"])
-        comparison.take([[low, high], [low]])
+        comparison.recordDigests([[low, high], [low]])
         #expect(!comparison.isEqual && comparison.unseen == [spans[1]])
-        #expect(comparison.differences(patience: 0).isEmpty)
-        comparison.take([[high], [low, high]])
+        #expect(comparison.differences(timeout: 0).isEmpty)
+        comparison.recordDigests([[high], [low, high]])
         #expect(comparison.isEqual)
     }
 
     @Test("partitions that are cut otherwise are compared by their sums, if all have answered")
     func uneven() {
-        let spans = KeySpan.whole.cut(at: [Regions.place(100) + "0001"])
+        let spans = KeySpan.all.split(at: [Regions.place(100) + "0001"])
         var comparison = TableComparison(regions: ["a", "b"])
-        comparison.take([[digest(3)], [digest(3, of: spans[0])]])
-        #expect(comparison.unseen == [.whole])
-        comparison.take([[digest(3)], [digest(3, of: spans[0]), digest(1, of: spans[1])]])
-        #expect(!comparison.isEqual && comparison.slicesToRead(max: 9) == [.whole])
-        comparison.take([[digest(3)], [digest(.max, of: spans[0]), digest(4, of: spans[1])]])
+        comparison.recordDigests([[digest(3)], [digest(3, of: spans[0])]])
+        #expect(comparison.unseen == [.all])
+        comparison.recordDigests([[digest(3)], [digest(3, of: spans[0]), digest(1, of: spans[1])]])
+        #expect(!comparison.isEqual && comparison.slicesToRead(max: 9) == [.all])
+        comparison.recordDigests([[digest(3)], [digest(.max, of: spans[0]), digest(4, of: spans[1])]])
         #expect(comparison.isEqual)
     }
 
     @Test("what differs is different once it had its time to arrive")
-    func patience() {
+    func timeout() {
         let version = KeyState(
             key: "k",
-            stamp: .init(time: 5, rank: 0, region: "a"),
+            timestamp: .init(time: 5, rank: 0, region: "a"),
             hash: "h"
         )
         var comparison = TableComparison(regions: ["a", "b"])
         for now in [100, 150, 250] as [UInt64] {
-            #expect(!comparison.isDecided(patience: 100) || now == 100)
-            comparison.take([[digest(1)], [digest(0)]])
+            #expect(!comparison.isDecided(timeout: 100) || now == 100)
+            comparison.recordDigests([[digest(1)], [digest(0)]])
             for slice in comparison.slicesToRead(max: 1) {
-                comparison.take([[version], []], of: slice, now: now)
+                comparison.recordKeys([[version], []], of: slice, now: now)
             }
         }
-        #expect(comparison.isDecided(patience: 100))
-        let difference = comparison.differences(patience: 100).first
+        #expect(comparison.isDecided(timeout: 100))
+        let difference = comparison.differences(timeout: 100).first
         #expect(difference?.states.map(\.state) == [version, nil])
         #expect(!comparison.isEqual)
     }
@@ -203,27 +203,27 @@ private func digest(_ sum: UInt64, of span: KeySpan = .whole) -> PartitionDigest
     func damaged() {
         let version = KeyState(
             key: "k",
-            stamp: .init(time: 5, rank: 0, region: "a"),
+            timestamp: .init(time: 5, rank: 0, region: "a"),
             hash: "h"
         )
         var damaged = version
         damaged.hash = "g"
         var comparison = TableComparison(regions: ["a", "b"])
         for now in [100, 150, 250] as [UInt64] {
-            comparison.take([[digest(1)], [digest(0)]])
+            comparison.recordDigests([[digest(1)], [digest(0)]])
             for slice in comparison.slicesToRead(max: 1) {
-                comparison.take([[version], [damaged]], of: slice, now: now)
+                comparison.recordKeys([[version], [damaged]], of: slice, now: now)
             }
         }
-        #expect(!comparison.isEqual && comparison.isDecided(patience: 100))
-        #expect(comparison.differences(patience: 100).map(\.key) == ["k"])
+        #expect(!comparison.isEqual && comparison.isDecided(timeout: 100))
+        #expect(comparison.differences(timeout: 100).map(\.key) == ["k"])
     }
 
     @Test("a deletion and what never was are the same")
     func deletions() {
         let deleted = KeyState(
             key: "k",
-            stamp: .init(time: 5, rank: 0, region: "a"),
+            timestamp: .init(time: 5, rank: 0, region: "a"),
             hash: "",
             isDeleted: true
         )

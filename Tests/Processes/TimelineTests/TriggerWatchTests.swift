@@ -26,53 +26,53 @@ private struct Partition {
 }
 
 @Suite("How triggers stand in a film") struct TriggerWatchTests {
-    private var watch: TriggerWatch
-    private var census = ChangeCensus(regions: ["us", "us"])
+    private var watch: TriggerTimelineMonitor
+    private var summary = ClusterReplicationSummary(regions: ["us", "us"])
 
     init() {
-        let nodes = ["us-a", "us-b"].map { Film.Node($0, region: 0, zone: "a") }
-        self.watch = TriggerWatch(
-            Film(.cluster, title: "", beganAtMilliseconds: 0, regions: [.init("us")], nodes: nodes)
+        let nodes = ["us-a", "us-b"].map { ClusterTimeline.Node($0, region: 0, zone: "a") }
+        self.watch = TriggerTimelineMonitor(
+            ClusterTimeline(.cluster, title: "", beganAtMilliseconds: 0, regions: [.init("us")], nodes: nodes)
         )
     }
 
     private mutating func look(
         _ partitions: Partition...,
         at time: UInt64
-    ) throws -> (trigger: Moment.Trigger, events: [String]) {
+    ) throws -> (trigger: TimelineSample.Trigger, events: [String]) {
         let known = NodeAPI.Trigger {
             ($0.id, $0.table, $0.function) = ("t1", "orders", "mailer")
             ($0.enabled, $0.partitions) = (true, 2)
         }
-        let answers = partitions.enumerated().map { place, partition -> NodeAPI.Changes? in
+        let responses = partitions.enumerated().map { place, partition -> NodeAPI.Changes? in
             var triggers = NodeAPI.TriggerProgress()
             (triggers.triggers, triggers.readers) = ([known], [partition.reader(place + 1)])
             guard partition.isThere else { return nil }
             return NodeAPI.Changes { ($0.catalogVersion, $0.triggers) = (1, triggers) }
         }
-        self.census.take(answers, askedAt: time * second, heardAt: time * second)
-        let (figures, events) = self.watch.look(self.census, now: time * second)
-        return (try #require(figures.first), events.map { "\($0.kind): \($0.text)" })
+        self.summary.record(responses, polledAt: time * second, receivedAt: time * second)
+        let (metrics, events) = self.watch.sample(self.summary, now: time * second)
+        return (try #require(metrics.first), events.map { "\($0.kind): \($0.text)" })
     }
 
     @Test("the oldest change counts, and what all partitions took")
-    mutating func figures() throws {
+    mutating func metrics() throws {
         let first = try self.look(Partition(taken: 1), Partition(taken: 5), at: 1).trigger
-        #expect(first.name == "orders → mailer" && first.oldest == 0 && first.taken == nil)
+        #expect(first.name == "orders → mailer" && first.oldest == 0 && first.processed == nil)
         let next = try self.look(Partition(age: second, taken: 3), Partition(taken: 9), at: 2)
-        #expect(next.trigger.oldest == 1_000_000 && next.trigger.taken == 6 && next.events == [])
+        #expect(next.trigger.oldest == 1_000_000 && next.trigger.processed == 6 && next.events == [])
     }
 
     @Test("a partition that nobody answers for makes it unknown, not zero")
     mutating func unknown() throws {
         _ = try self.look(Partition(), Partition(), at: 1)
         let half = try self.look(Partition(), Partition(isThere: false), at: 2).trigger
-        #expect(half.oldest == nil && half.taken == nil)
+        #expect(half.oldest == nil && half.processed == nil)
         let none = try self.look(Partition(isThere: false), Partition(isThere: false), at: 3)
         #expect(none.trigger.oldest == nil)
         // A new leader may know of less than the last one did.
         let back = try self.look(Partition(), Partition(), at: 4).trigger
-        #expect(back.oldest == 0 && back.taken == nil)
+        #expect(back.oldest == 0 && back.processed == nil)
     }
 
     @Test("a failing function is told once, and once what waited is done with")

@@ -9,7 +9,7 @@ import Timeline
 @Suite("Who may ask the control API") struct DoorkeeperTests {
     private func status(_ lines: String...) throws -> Int? {
         try MainLoop.run { loop -> Int? in
-            let server = try? HTTPServer(loop, port: 0) { _ in .control(ControlAnswer(200, [:])) }
+            let server = try? HTTPServer(loop, port: 0) { _ in .control(ControlResponse(200, [:])) }
             guard let server else { return nil }
             defer { server.close() }
             let here = "127.0.0.1:\(server.port)"
@@ -18,10 +18,10 @@ import Timeline
             var parser = ResponseParser()
             var status: Int?
             await withCheckedContinuation { continuation in
-                loop.ask(
+                loop.sendRequest(
                     port: server.port,
                     Array(text.utf8),
-                    patience: 5_000_000_000,
+                    timeout: 5_000_000_000,
                     read: { bytes in
                         parser.append(bytes)
                         status = (try? parser.next())?.status
@@ -72,7 +72,7 @@ import Timeline
 
     @Test("another page cannot ask in hiding either; links to the page work")
     func hidden() throws {
-        func answer(_ site: String, _ mode: String) throws -> Int? {
+        func respond(_ site: String, _ mode: String) throws -> Int? {
             try self.status(
                 "GET / HTTP/1.1",
                 "Host: HERE",
@@ -80,10 +80,10 @@ import Timeline
                 "Sec-Fetch-Mode: \(mode)"
             )
         }
-        #expect(try answer("cross-site", "no-cors") == 403)
-        #expect(try answer("same-site", "no-cors") == 403)
-        #expect(try answer("same-origin", "no-cors") == 200)
-        #expect(try answer("cross-site", "navigate") == 200)
+        #expect(try respond("cross-site", "no-cors") == 403)
+        #expect(try respond("same-site", "no-cors") == 403)
+        #expect(try respond("same-origin", "no-cors") == 200)
+        #expect(try respond("cross-site", "navigate") == 200)
     }
 
     @Test("the page that was served here needs its token")
@@ -99,12 +99,12 @@ import Timeline
 @Suite("A film's clock") struct FilmClockTests {
     @Test("goes on while the machine sleeps, and times before that stay") func sleep() {
         let second: UInt64 = 1_000_000_000
-        var clock = FilmClock(startedAt: 5 * second, slept: 100 * second)
+        var clock = TimelineClock(startedAt: 5 * second, slept: 100 * second)
         #expect(clock.time(4 * second) == 0)
         #expect(clock.time(7 * second) == 2_000_000)
-        clock.look(now: 8 * second, slept: 100 * second + 900)
+        clock.detectSleep(now: 8 * second, slept: 100 * second + 900)
         #expect(clock.time(8 * second) == 3_000_000)
-        clock.look(now: 9 * second, slept: 160 * second)
+        clock.detectSleep(now: 9 * second, slept: 160 * second)
         #expect(clock.time(7 * second) == 2_000_000)
         #expect(clock.time(9 * second) == 64_000_000)
     }

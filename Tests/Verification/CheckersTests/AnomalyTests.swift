@@ -156,7 +156,7 @@ import Testing
         plan.stepsMax = 1_000
         let result = story.judged(plan)[.linearizability]
         #expect(result?.verdict == .valid)
-        #expect(result?.figures.contains(Figure("by search", 1)) == true)
+        #expect(result?.metrics.contains(CheckMetric("by search", 1)) == true)
     }
 
     @Test("a search that runs out of its budget is unknown, never good")
@@ -186,11 +186,11 @@ import Testing
     @Test("read your writes: a strong read shows less than the client's own write")
     func readYourWrites() {
         var story = Story()
-        story.put("a", over: nil, at: HistoryStamp(5, 0))
-        story.put("b", over: "a", at: HistoryStamp(9, 0))
+        story.put("a", over: nil, at: HistoryTimestamp(5, 0))
+        story.put("b", over: "a", at: HistoryTimestamp(9, 0))
         story.get("a", strong: false)
         let report = story.judged()[.readYourWrites]
-        #expect(report?.verdict == .valid && report?.figure("where nothing is promised") == 1)
+        #expect(report?.verdict == .valid && report?.metric("where nothing is promised") == 1)
         var plan = CheckPlan(checks: [.readYourWrites])
         plan.isStrict = true
         #expect(story.judged(plan).verdict.isInvalid)
@@ -201,18 +201,18 @@ import Testing
     @Test("a value that another region overwrote is no broken promise, and is counted")
     func overwritten() {
         var story = Story()
-        story.put("a", over: nil, at: HistoryStamp(5, 0))
-        story.put("b", client: 2, region: 1, over: nil, at: HistoryStamp(9, 1))
-        story.get("b", at: HistoryStamp(9, 1))
+        story.put("a", over: nil, at: HistoryTimestamp(5, 0))
+        story.put("b", client: 2, region: 1, over: nil, at: HistoryTimestamp(9, 1))
+        story.get("b", at: HistoryTimestamp(9, 1))
         let result = story.judged()[.readYourWrites]
         #expect(result?.verdict == .valid)
-        #expect(result?.figure("own value overwritten by others") == 1)
+        #expect(result?.metric("own value overwritten by others") == 1)
     }
 
     @Test("an absence breaks a session, unless a delete explains it")
     func absence() {
         var story = Story()
-        story.put("a", over: nil, at: HistoryStamp(5, 0))
+        story.put("a", over: nil, at: HistoryTimestamp(5, 0))
         var deleted = story
         story.get(nil)
         #expect(story.verdict(.readYourWrites)?.isInvalid == true)
@@ -224,8 +224,8 @@ import Testing
     @Test("non-monotonic read: a strong read shows less than an earlier one")
     func nonMonotonicRead() {
         var story = Story()
-        story.put("a", over: nil, at: HistoryStamp(5, 0))
-        story.put("b", over: "a", at: HistoryStamp(9, 0))
+        story.put("a", over: nil, at: HistoryTimestamp(5, 0))
+        story.put("b", over: "a", at: HistoryTimestamp(9, 0))
         story.get("b", client: 2)
         story.get("a", client: 3)
         #expect(story.verdict(.monotonicReads) == .valid)
@@ -236,13 +236,13 @@ import Testing
     @Test("monotonic writes and writes follow reads: a later write has the lower stamp")
     func writeOrder() {
         var writes = Story()
-        writes.put("a", over: nil, at: HistoryStamp(9, 0))
-        writes.put("b", over: "a", at: HistoryStamp(5, 0))
+        writes.put("a", over: nil, at: HistoryTimestamp(9, 0))
+        writes.put("b", over: "a", at: HistoryTimestamp(5, 0))
         #expect(writes.verdict(.monotonicWrites)?.isInvalid == true)
         var reads = Story()
-        reads.put("a", over: nil, at: HistoryStamp(9, 0))
+        reads.put("a", over: nil, at: HistoryTimestamp(9, 0))
         reads.get("a", client: 2)
-        reads.put("b", client: 2, over: "a", at: HistoryStamp(5, 0))
+        reads.put("b", client: 2, over: "a", at: HistoryTimestamp(5, 0))
         #expect(reads.verdict(.writesFollowReads)?.isInvalid == true)
         #expect(reads.verdict(.monotonicWrites) == .valid)
     }
@@ -250,14 +250,14 @@ import Testing
     @Test("a write that its client repeated proves nothing against the database")
     func repeatedWrite() {
         var story = Story()
-        story.put("x", client: 1, over: nil, at: HistoryStamp(1, 0))
-        story.put("y1", client: 2, over: "x", at: HistoryStamp(2, 0))
+        story.put("x", client: 1, over: nil, at: HistoryTimestamp(1, 0))
+        story.put("y1", client: 2, over: "x", at: HistoryTimestamp(2, 0))
         story.get("y1", client: 3)
-        story.put("y2", client: 2, over: "y1", at: HistoryStamp(3, 0))
+        story.put("y2", client: 2, over: "y1", at: HistoryTimestamp(3, 0))
         story.get("y2", client: 3)
-        story.put("x", client: 1, over: "y2", at: HistoryStamp(4, 0))
+        story.put("x", client: 1, over: "y2", at: HistoryTimestamp(4, 0))
         story.get("x", client: 3)
-        story.final("x", on: "us-east-1-a", at: HistoryStamp(4, 0))
+        story.final("x", on: "us-east-1-a", at: HistoryTimestamp(4, 0))
         for result in story.judged().results {
             #expect(result.verdict.counterexample == nil, "\(result.check)")
         }
@@ -266,18 +266,18 @@ import Testing
     @Test("staleness counts the time since the first newer acknowledgement, and the versions")
     func staleness() throws {
         var story = Story()
-        story.put("a", over: nil, at: HistoryStamp(1, 0))
-        story.put("b", over: "a", at: HistoryStamp(2, 0))
-        story.put("c", over: "b", at: HistoryStamp(3, 0))
+        story.put("a", over: nil, at: HistoryTimestamp(1, 0))
+        story.put("b", over: "a", at: HistoryTimestamp(2, 0))
+        story.put("c", over: "b", at: HistoryTimestamp(3, 0))
         story.wait(milliseconds: 100)
         story.get("c", client: 2, strong: false)
         story.get("a", client: 2, strong: false)
         let result = try #require(story.judged()[.staleness])
         #expect(result.verdict == .valid)
-        #expect(result.figure("eventual reads") == 2 && result.figure("eventual stale") == 1)
-        #expect(result.figure("eventual versions max") == 2)
-        #expect(result.figure("eventual max") == 105_000_000)
-        #expect(result.figure("eventual p50") == 0)
+        #expect(result.metric("eventual reads") == 2 && result.metric("eventual stale") == 1)
+        #expect(result.metric("eventual versions max") == 2)
+        #expect(result.metric("eventual max") == 105_000_000)
+        #expect(result.metric("eventual p50") == 0)
         var plan = CheckPlan()
         plan.stalenessMax = 105_000_000
         #expect(story.judged(plan)[.staleness]?.verdict == .valid)

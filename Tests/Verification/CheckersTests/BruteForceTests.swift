@@ -42,7 +42,7 @@ private struct Comparison {
     private mutating func flushGood() {
         defer { self.goodOnes = [] }
         guard let result = Self.judge(self.goodOnes) else { return }
-        let undecided = result.figure("undecided") ?? 0
+        let undecided = result.metric("undecided") ?? 0
         if result.violations == 0, undecided == 0 { return }
         for history in self.goodOnes {
             guard let result = Self.judge([history]), result.judged > 0 else { continue }

@@ -9,21 +9,21 @@ import Testing
         story.makeTable()
         story.makeTable(in: 1, from: 0)
         story.makeTable(in: 2, from: 0)
-        story.put("before", client: 2, region: 1, at: HistoryStamp(1, 1))
+        story.put("before", client: 2, region: 1, at: HistoryTimestamp(1, 1))
         if isRecorded { story.disassociate(1) }
-        story.put("remaining", at: HistoryStamp(2, 0))
-        story.put("alone", client: 2, region: 1, at: HistoryStamp(3, 1))
+        story.put("remaining", at: HistoryTimestamp(2, 0))
+        story.put("alone", client: 2, region: 1, at: HistoryTimestamp(3, 1))
         return story
     }
 
     private func ending(_ story: Story, with writes: [String]) -> Story {
-        let stamps = [
-            "before": HistoryStamp(1, 1), "remaining": HistoryStamp(2, 0),
-            "alone": HistoryStamp(3, 1),
+        let timestamps = [
+            "before": HistoryTimestamp(1, 1), "remaining": HistoryTimestamp(2, 0),
+            "alone": HistoryTimestamp(3, 1),
         ]
         var story = story
         for (region, write) in writes.enumerated() {
-            story.final(write, on: "node \(region)", of: RegionRank(region), at: stamps[write])
+            story.final(write, on: "node \(region)", of: RegionRank(region), at: timestamps[write])
         }
         return story
     }
@@ -52,12 +52,12 @@ import Testing
     @Test("the others get its writes from before the request", arguments: [true, false])
     func earlierWrites(isEarlier: Bool) {
         var story = Story(host: .gateway)
-        story.put("old", at: HistoryStamp(1, 0))
+        story.put("old", at: HistoryTimestamp(1, 0))
         if !isEarlier { story.disassociate(1) }
-        story.put("new", client: 2, region: 1, at: HistoryStamp(2, 1))
+        story.put("new", client: 2, region: 1, at: HistoryTimestamp(2, 1))
         if isEarlier { story.disassociate(1) }
-        story.final("old", on: "node 0", at: HistoryStamp(1, 0))
-        story.final("new", on: "node 1", of: 1, at: HistoryStamp(2, 1))
+        story.final("old", on: "node 0", at: HistoryTimestamp(1, 0))
+        story.final("new", on: "node 1", of: 1, at: HistoryTimestamp(2, 1))
         #expect(story.verdict(.nothingLost)?.isInvalid == isEarlier)
     }
 

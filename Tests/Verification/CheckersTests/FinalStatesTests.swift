@@ -10,8 +10,8 @@ import Testing
         var story = Story(host: .gateway)
         story.put("a", over: nil)
         var history = story.history
-        if let note { history.append(.note(Remark(history.names.text(note), time: .max))) }
-        return Judge.judge(history, plan)
+        if let note { history.append(.note(HistoryNote(history.names.text(note), time: .max))) }
+        return HistoryChecker.check(history, plan)
     }
 
     @Test("with the reason that it gives itself, and the verdict is not good")
@@ -36,7 +36,7 @@ import Testing
     func silent() {
         for note in [nil, "something else"] {
             let report = self.report(note: note)
-            #expect(report.verdict == .valid && report.leftOut == self.names)
+            #expect(report.verdict == .valid && report.skipped == self.names)
             #expect(report.conclusion.hasSuffix("convergence, right-winner, nothing-lost"))
         }
     }

@@ -13,7 +13,7 @@ extension History {
             switch event {
             case .invoke(let begun): open[begun.id] = begun
             case .ok(let completion): invocation = open[completion.id]
-            case .fail(let refusal): invocation = open[refusal.id]
+            case .fail(let rejection): invocation = open[rejection.id]
             default: break
             }
             guard change(&self.names, &event, invocation) else { continue }
@@ -48,7 +48,7 @@ extension History {
         }
     }
 
-    mutating func editApplication(_ change: (inout Application) -> Bool) -> Bool {
+    mutating func editApplication(_ change: (inout ApplyEvent) -> Bool) -> Bool {
         self.edit { _, event, _ in
             guard case .apply(var record) = event, change(&record) else { return false }
             event = .apply(record)
@@ -77,16 +77,16 @@ extension History {
     /// Lets all replicas end one key with the version before the last.
     mutating func ageFinals() -> Bool {
         let replaced = self.replacements()
-        let stamps = self.stamps()
+        let timestamps = self.timestamps()
         var chosen: KeyName?
         for index in self.events.indices {
             guard case .final(var state) = self.events[index], let write = state.write.name,
-                case .write(let older) = replaced[write], let stamp = stamps[older],
+                case .write(let older) = replaced[write], let timestamp = timestamps[older],
                 chosen == nil || chosen == state.key
             else { continue }
             chosen = state.key
             state.write = .write(older)
-            state.stamp = stamp
+            state.timestamp = timestamp
             self.events[index] = .final(state)
         }
         return chosen != nil
@@ -95,16 +95,16 @@ extension History {
     /// Lets all replicas end a deleted key with what was deleted.
     mutating func undeleteFinals() -> Bool {
         let replaced = self.replacements()
-        let stamps = self.stamps()
+        let timestamps = self.timestamps()
         var chosen: KeyName?
         for index in self.events.indices {
             guard case .final(var state) = self.events[index], state.isDelete,
                 let write = state.write.name, case .write(let older) = replaced[write],
-                let stamp = stamps[older], chosen == nil || chosen == state.key
+                let timestamp = timestamps[older], chosen == nil || chosen == state.key
             else { continue }
             chosen = state.key
             state.write = .write(older)
-            state.stamp = stamp
+            state.timestamp = timestamp
             state.isDelete = false
             self.events[index] = .final(state)
         }
@@ -125,20 +125,20 @@ extension History {
     }
 
     /// What each acknowledged write replaced.
-    func replacements() -> [WriteName: Observed] {
-        var replaced: [WriteName: Observed] = [:]
+    func replacements() -> [WriteName: ObservedValue] {
+        var replaced: [WriteName: ObservedValue] = [:]
         for (invocation, completion) in self.completions() {
             if let write = invocation.write { replaced[write] = completion.previous }
         }
         return replaced
     }
 
-    func stamps() -> [WriteName: HistoryStamp] {
-        var stamps: [WriteName: HistoryStamp] = [:]
+    func timestamps() -> [WriteName: HistoryTimestamp] {
+        var timestamps: [WriteName: HistoryTimestamp] = [:]
         for (invocation, completion) in self.completions() {
-            if let write = invocation.write, let stamp = completion.stamp { stamps[write] = stamp }
+            if let write = invocation.write, let timestamp = completion.timestamp { timestamps[write] = timestamp }
         }
-        return stamps
+        return timestamps
     }
 
     func valuesRead() -> Set<WriteName> {
@@ -190,7 +190,7 @@ extension History {
                 found[invocation.id] = written[place]
             case .ok(let completion):
                 guard let invocation = open[completion.id], let write = invocation.write,
-                    completion.stamp != nil
+                    completion.timestamp != nil
                 else { continue }
                 let place = UInt64(invocation.client) << 32 | UInt64(invocation.key.number)
                 written[place] = write

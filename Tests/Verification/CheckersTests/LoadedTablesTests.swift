@@ -8,11 +8,11 @@ struct LoadedTablesTests {
     private func restored(isLoaded: Bool = true) -> Story {
         var story = Story(host: .gateway)
         story.makeTable()
-        story.put("a", over: nil, at: HistoryStamp(5, 0))
-        story.put("b", over: "a", at: HistoryStamp(6, 0))
+        story.put("a", over: nil, at: HistoryTimestamp(5, 0))
+        story.put("b", over: "a", at: HistoryTimestamp(6, 0))
         story.makeTable(isLoaded: isLoaded)
-        story.apply("a", on: "us-east-1-a", partition: 7, sequence: 1, at: HistoryStamp(8, 0))
-        story.get("a", at: HistoryStamp(8, 0))
+        story.apply("a", on: "us-east-1-a", partition: 7, sequence: 1, at: HistoryTimestamp(8, 0))
+        story.get("a", at: HistoryTimestamp(8, 0))
         story.scan([("k", "a")])
         return story
     }
@@ -21,8 +21,8 @@ struct LoadedTablesTests {
     func oldNames() {
         for isLoaded in [true, false] {
             var story = self.restored(isLoaded: isLoaded)
-            story.put("c", over: "a", at: HistoryStamp(9, 0))
-            story.final("c", on: "us-east-1-a", at: HistoryStamp(9, 0))
+            story.put("c", over: "a", at: HistoryTimestamp(9, 0))
+            story.final("c", on: "us-east-1-a", at: HistoryTimestamp(9, 0))
             #expect(story.judged().results.allSatisfy { $0.verdict == .valid } == isLoaded)
         }
     }
@@ -30,15 +30,15 @@ struct LoadedTablesTests {
     @Test("one that comes back after it was replaced is a stale read")
     func stale() {
         var story = self.restored()
-        story.put("c", over: "a", at: HistoryStamp(9, 0))
-        story.get("a", at: HistoryStamp(8, 0))
+        story.put("c", over: "a", at: HistoryTimestamp(9, 0))
+        story.get("a", at: HistoryTimestamp(8, 0))
         #expect(story.verdict(.linearizability)?.counterexample != nil)
     }
 
     @Test("who writes one again under its name gets no alarm")
     func writtenAgain() {
         var story = self.restored()
-        story.put("a", over: "a", at: HistoryStamp(9, 0))
+        story.put("a", over: "a", at: HistoryTimestamp(9, 0))
         #expect(story.judged().results.allSatisfy { $0.verdict.counterexample == nil })
     }
 
@@ -46,12 +46,12 @@ struct LoadedTablesTests {
         var story = Story(host: .gateway)
         story.makeTable(isLoaded: true)
         story.makeTable(in: 1, from: 0)
-        story.apply("a", on: "eu-west-1-a", of: 1, sequence: 1, at: HistoryStamp(8, 0))
-        story.put("b", over: "a", at: HistoryStamp(9, 0))
-        story.apply("b", on: "us-east-1-a", sequence: 2, at: HistoryStamp(9, 0))
-        story.apply("b", on: "eu-west-1-a", of: 1, sequence: 2, at: HistoryStamp(9, 0))
-        let losses = CaseFile(try Evidence(story.history), story.history.names).losses()
-        #expect(losses.writes.isEmpty && losses.strays.isEmpty)
+        story.apply("a", on: "eu-west-1-a", of: 1, sequence: 1, at: HistoryTimestamp(8, 0))
+        story.put("b", over: "a", at: HistoryTimestamp(9, 0))
+        story.apply("b", on: "us-east-1-a", sequence: 2, at: HistoryTimestamp(9, 0))
+        story.apply("b", on: "eu-west-1-a", of: 1, sequence: 2, at: HistoryTimestamp(9, 0))
+        let losses = HistoryIndex(try Evidence(story.history), story.history.names).losses()
+        #expect(losses.writes.isEmpty && losses.unattributed.isEmpty)
     }
 
     @Test("a condition may find one that has no name")

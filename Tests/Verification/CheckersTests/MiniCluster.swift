@@ -22,7 +22,7 @@ struct MiniCluster {
 
     private struct Version {
         var write: WriteName
-        var stamp: HistoryStamp
+        var timestamp: HistoryTimestamp
         var isDelete: Bool
     }
 
@@ -33,7 +33,7 @@ struct MiniCluster {
         /// By source region: what has not arrived, per destination.
         var inbox: [(key: Int, version: Version)] = []
         /// What the second replica has not applied.
-        var behind: [Application] = []
+        var behind: [ApplyEvent] = []
         /// What the second replica holds, by key.
         var follower: [Version?]
     }
@@ -48,7 +48,7 @@ struct MiniCluster {
         var condition: WriteCondition
         var isStrong: Bool
         /// The answer, once it took effect.
-        var answer: HistoryEvent?
+        var response: HistoryEvent?
         var isDoubtful: Bool
     }
 
@@ -117,11 +117,11 @@ struct MiniCluster {
                 if mayBegin { self.begin(client) }
                 return
             }
-            if let answer = operation.answer {
-                self.end(client, operation, answer)
+            if let response = operation.response {
+                self.end(client, operation, response)
             } else {
-                let answer = self.effect(operation)
-                self.running[client]?.answer = answer
+                let response = self.effect(operation)
+                self.running[client]?.response = response
             }
         }
     }
@@ -159,7 +159,7 @@ struct MiniCluster {
             write: kind.isWrite ? self.history.names.write("w\(self.lastID)") : nil,
             condition: condition,
             isStrong: self.chance.below(10) >= self.settings.weakReads,
-            answer: nil,
+            response: nil,
             isDoubtful: self.settings.hasDoubts && self.chance.oneIn(15)
         )
         self.running[client] = operation
@@ -177,20 +177,20 @@ struct MiniCluster {
         self.history.append(.invoke(invocation))
     }
 
-    private mutating func end(_ client: Int, _ operation: Running, _ answer: HistoryEvent) {
+    private mutating func end(_ client: Int, _ operation: Running, _ response: HistoryEvent) {
         self.running[client] = nil
         let now = self.tick()
         let error = self.history.names.text("time-out")
         if operation.isDoubtful {
-            return self.history.append(.info(Doubt(id: operation.id, error: error, time: now)))
+            return self.history.append(.info(IndeterminateOperation(id: operation.id, error: error, time: now)))
         }
-        switch answer {
+        switch response {
         case .ok(var completion):
             completion.time = now
             self.history.append(.ok(completion))
-        case .fail(var refusal):
-            refusal.time = now
-            self.history.append(.fail(refusal))
+        case .fail(var rejection):
+            rejection.time = now
+            self.history.append(.fail(rejection))
         default: break
         }
     }
@@ -202,37 +202,37 @@ struct MiniCluster {
         if operation.kind == .get {
             let source =
                 operation.isStrong ? item : self.regions[operation.region].follower[operation.key]
-            let stamp = source.flatMap { $0.isDelete ? nil : $0.stamp }
+            let timestamp = source.flatMap { $0.isDelete ? nil : $0.timestamp }
             return .ok(
-                Completion(id: operation.id, write: Self.observed(source), stamp: stamp, time: 0)
+                Completion(id: operation.id, write: Self.observed(source), timestamp: timestamp, time: 0)
             )
         }
         guard Self.holds(operation.condition, seen), let write = operation.write else {
-            let error = self.history.names.text(Refusal.conditionFailed)
-            return .fail(Refusal(id: operation.id, error: error, previous: seen, time: 0))
+            let error = self.history.names.text(FailedOperation.conditionFailed)
+            return .fail(FailedOperation(id: operation.id, error: error, previous: seen, time: 0))
         }
         // A delete of nothing leaves no trace.
         if operation.kind == .delete, seen == .nothing {
             return .ok(Completion(id: operation.id, previous: .nothing, time: 0))
         }
-        let stamp = self.stamp(operation.region, over: item)
-        let version = Version(write: write, stamp: stamp, isDelete: operation.kind == .delete)
+        let timestamp = self.timestamp(operation.region, over: item)
+        let version = Version(write: write, timestamp: timestamp, isDelete: operation.kind == .delete)
         self.apply(version, operation.region, operation.key)
         for other in self.regions.indices where other != operation.region {
             self.regions[other].inbox.append((operation.key, version))
         }
-        let name: Observed = operation.kind == .delete ? .unknown : .write(write)
+        let name: ObservedValue = operation.kind == .delete ? .unknown : .write(write)
         return .ok(
-            Completion(id: operation.id, write: name, previous: seen, stamp: stamp, time: 0)
+            Completion(id: operation.id, write: name, previous: seen, timestamp: timestamp, time: 0)
         )
     }
 
-    private static func observed(_ version: Version?) -> Observed {
+    private static func observed(_ version: Version?) -> ObservedValue {
         guard let version, !version.isDelete else { return .nothing }
         return .write(version.write)
     }
 
-    private static func holds(_ condition: WriteCondition, _ seen: Observed) -> Bool {
+    private static func holds(_ condition: WriteCondition, _ seen: ObservedValue) -> Bool {
         switch condition {
         case .none: true
         case .previous(let write): seen == .write(write)
@@ -240,20 +240,20 @@ struct MiniCluster {
         }
     }
 
-    private mutating func stamp(_ region: Int, over item: Version?) -> HistoryStamp {
+    private mutating func timestamp(_ region: Int, over item: Version?) -> HistoryTimestamp {
         let wall = self.lastID / self.settings.clockStep * self.settings.clockStep * 10
-        let least = max(self.clocks[region], item?.stamp.time ?? 0) + 1
+        let least = max(self.clocks[region], item?.timestamp.time ?? 0) + 1
         self.clocks[region] = max(wall, least)
-        return HistoryStamp(self.clocks[region], RegionRank(region))
+        return HistoryTimestamp(self.clocks[region], RegionRank(region))
     }
 
     // MARK: Replicas
 
     private mutating func apply(_ version: Version, _ region: Int, _ key: Int) {
         let held = self.regions[region].items[key]
-        let isNewer = held.map { $0.stamp < version.stamp } ?? true
+        let isNewer = held.map { $0.timestamp < version.timestamp } ?? true
         self.regions[region].sequence += 1
-        let application = Application(
+        let application = ApplyEvent(
             node: self.nodes[region][0],
             region: RegionRank(region),
             partition: UInt64(region),
@@ -261,9 +261,9 @@ struct MiniCluster {
             key: self.keys[key],
             write: .write(version.write),
             isDelete: version.isDelete,
-            stamp: version.stamp,
+            timestamp: version.timestamp,
             decision: isNewer ? .applied : .older,
-            against: held?.stamp,
+            against: held?.timestamp,
             time: self.tick()
         )
         self.history.append(.apply(application))
@@ -293,7 +293,7 @@ struct MiniCluster {
         else { return true }
         self.regions[region].follower[key] = Version(
             write: write,
-            stamp: application.stamp,
+            timestamp: application.timestamp,
             isDelete: application.isDelete
         )
         return true
@@ -310,7 +310,7 @@ struct MiniCluster {
                         region: RegionRank(region),
                         key: self.keys[key],
                         write: item.map { .write($0.write) } ?? .nothing,
-                        stamp: item?.stamp,
+                        timestamp: item?.timestamp,
                         isDelete: item?.isDelete ?? false
                     )
                     self.history.append(.final(state))

@@ -23,7 +23,7 @@ struct Mutation: CustomTestStringConvertible, Sendable {
         settings.clockStep = seed % 5 == 0 ? 40 : 1
         settings.hasDeletes = seed % 4 != 0
         let history = MiniCluster.history(seed: seed, settings)
-        let report = Judge.judge(history)
+        let report = HistoryChecker.check(history)
         for result in report.results where !result.verdict.isValid {
             Issue.record("seed \(seed): \(result.check.rawValue): \(result.verdict)")
         }
@@ -37,9 +37,9 @@ struct Mutation: CustomTestStringConvertible, Sendable {
         for seed in 0..<20 as Range<UInt64> {
             let history = MiniCluster.history(seed: seed)
             let read = try History(parsing: history.encoded())
-            let (before, after) = (Judge.judge(history), Judge.judge(read))
+            let (before, after) = (HistoryChecker.check(history), HistoryChecker.check(read))
             #expect(before.results.map(\.judged) == after.results.map(\.judged))
-            #expect(before.results.map(\.figures) == after.results.map(\.figures))
+            #expect(before.results.map(\.metrics) == after.results.map(\.metrics))
         }
     }
 
@@ -48,20 +48,20 @@ struct Mutation: CustomTestStringConvertible, Sendable {
         var fits = 0
         for seed in 0..<60 as Range<UInt64> {
             var history = MiniCluster.history(seed: seed, Mutation.single)
-            let (staler, stamps) = (history.stalerValues(), history.stamps())
+            let (staler, timestamps) = (history.stalerValues(), history.timestamps())
             let isCorrupt = history.editRead { read, completion in
-                guard let older = staler[read.id], let stamp = stamps[older] else { return false }
+                guard let older = staler[read.id], let timestamp = timestamps[older] else { return false }
                 completion.write = .write(older)
-                completion.stamp = stamp
+                completion.timestamp = timestamp
                 return true
             }
             guard isCorrupt else { continue }
             fits += 1
             var plan = CheckPlan(checks: [.staleness])
             plan.stalenessMax = 0
-            #expect(Judge.judge(history, plan).verdict.isInvalid, "seed \(seed)")
+            #expect(HistoryChecker.check(history, plan).verdict.isInvalid, "seed \(seed)")
             plan.stalenessMax = 1_000_000_000
-            #expect(Judge.judge(history, plan).verdict == .valid, "seed \(seed)")
+            #expect(HistoryChecker.check(history, plan).verdict == .valid, "seed \(seed)")
         }
         #expect(fits >= 5)
     }
@@ -75,7 +75,7 @@ struct Mutation: CustomTestStringConvertible, Sendable {
             fits += 1
             var plan = CheckPlan(checks: [mutation.check])
             plan.isStrict = mutation.isStrict
-            let verdict = Judge.judge(history, plan)[mutation.check]?.verdict
+            let verdict = HistoryChecker.check(history, plan)[mutation.check]?.verdict
             if verdict?.isInvalid != true {
                 Issue.record("seed \(seed): \(mutation.name): \(String(describing: verdict))")
                 return
@@ -145,7 +145,7 @@ extension Mutation {
                     seen.contains(write)
                 else { return false }
                 let error = names.text("ValidationException")
-                event = .fail(Refusal(id: completion.id, error: error, time: completion.time))
+                event = .fail(FailedOperation(id: completion.id, error: error, time: completion.time))
                 return true
             }
         },
@@ -153,11 +153,11 @@ extension Mutation {
             history in
             let conditions = history.conditions()
             return history.edit { _, event, _ in
-                guard case .fail(var refusal) = event,
-                    case .previous(let write) = conditions[refusal.id]
+                guard case .fail(var rejection) = event,
+                    case .previous(let write) = conditions[rejection.id]
                 else { return false }
-                refusal.previous = .write(write)
-                event = .fail(refusal)
+                rejection.previous = .write(write)
+                event = .fail(rejection)
                 return true
             }
         },
@@ -169,7 +169,7 @@ extension Mutation {
             let own = history.ownWritesBefore()
             return history.editRead { read, completion in
                 guard own[read.id] != nil else { return false }
-                completion.stamp = HistoryStamp(1, 0)
+                completion.timestamp = HistoryTimestamp(1, 0)
                 return true
             }
         },
@@ -182,9 +182,9 @@ extension Mutation {
             let own = history.ownWritesBefore()
             return history.editCompletion { invocation, completion in
                 guard invocation.operation.isWrite, own[invocation.id] != nil,
-                    completion.stamp != nil
+                    completion.timestamp != nil
                 else { return false }
-                completion.stamp = HistoryStamp(1, 0)
+                completion.timestamp = HistoryTimestamp(1, 0)
                 return true
             }
         },
@@ -209,8 +209,8 @@ extension Mutation {
         },
         Mutation(name: "a tie goes to the lower rank", check: .ties, settings: ties) { history in
             history.editApplication { record in
-                guard let against = record.against, against.time == record.stamp.time,
-                    against.region != record.stamp.region
+                guard let against = record.against, against.time == record.timestamp.time,
+                    against.region != record.timestamp.region
                 else { return false }
                 record.decision = record.decision == .applied ? .older : .applied
                 return true
@@ -224,15 +224,15 @@ extension Mutation {
             }
         },
         Mutation(name: "an old put returns after a delete", check: .noResurrection) { history in
-            var deletes: [UInt64: HistoryStamp] = [:]
+            var deletes: [UInt64: HistoryTimestamp] = [:]
             return history.editApplication { record in
                 let place = UInt64(record.node.number) << 32 | UInt64(record.key.number)
                 if record.isDelete, record.decision == .applied {
-                    deletes[place] = record.stamp
+                    deletes[place] = record.timestamp
                     return false
                 }
-                guard let stamp = deletes[place], record.decision == .applied else { return false }
-                record.stamp = HistoryStamp(stamp.time - 1, stamp.region)
+                guard let timestamp = deletes[place], record.decision == .applied else { return false }
+                record.timestamp = HistoryTimestamp(timestamp.time - 1, timestamp.region)
                 return true
             }
         },
@@ -242,7 +242,7 @@ extension Mutation {
                 guard record.decision == .applied else { return false }
                 count += 1
                 guard count > 8 else { return false }
-                record.stamp.time += 3
+                record.timestamp.time += 3
                 return true
             }
         },
@@ -256,10 +256,10 @@ extension Mutation {
                 return true
             }
         },
-        Mutation(name: "a replica's stamp differs", check: .oneStamp) { history in
+        Mutation(name: "a replica's stamp differs", check: .oneTimestamp) { history in
             history.editApplication { record in
                 guard record.decision == .applied else { return false }
-                record.stamp.time += 1
+                record.timestamp.time += 1
                 return true
             }
         },
@@ -276,7 +276,7 @@ extension Mutation {
                     older != .nothing
                 else { return false }
                 state.write = older
-                state.stamp = nil
+                state.timestamp = nil
                 return true
             }
         },
@@ -285,7 +285,7 @@ extension Mutation {
             history.editFinal { state in
                 guard state.write.name != nil else { return false }
                 state.write = .nothing
-                state.stamp = nil
+                state.timestamp = nil
                 return true
             }
         },
@@ -307,10 +307,10 @@ extension Mutation {
             history in
             history.removeFinals { $0.region == 1 && $0.key.number == 0 }
         },
-        Mutation(name: "a final state's stamp differs", check: .oneStamp) { history in
+        Mutation(name: "a final state's stamp differs", check: .oneTimestamp) { history in
             history.editFinal { state in
-                guard state.stamp != nil, state.write.name != nil else { return false }
-                state.stamp?.time += 1
+                guard state.timestamp != nil, state.write.name != nil else { return false }
+                state.timestamp?.time += 1
                 return true
             }
         },

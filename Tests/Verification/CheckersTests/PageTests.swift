@@ -18,25 +18,25 @@ struct PageMutation: CustomTestStringConvertible, Sendable {
     func honest(seed: UInt64) throws {
         let history = PageWorld(seed: seed).history
         for history in [history, try History(parsing: history.encoded())] {
-            let report = Judge.judge(history)
+            let report = HistoryChecker.check(history)
             for result in report.results where !result.verdict.isValid {
                 Issue.record("seed \(seed): \(result.check.rawValue): \(result.verdict)")
             }
             #expect(report[.pages]?.judged ?? 0 > 10)
-            #expect(report[.pages]?.figure("compared at rest") ?? 0 > 0)
+            #expect(report[.pages]?.metric("compared at rest") ?? 0 > 0)
         }
     }
 
     @Test("a write of another region may take an item out of a filtered page")
     func hiddenByFilter() {
         var story = Story()
-        story.put("w8", region: 1, over: nil, at: HistoryStamp(10, 1))
+        story.put("w8", region: 1, over: nil, at: HistoryTimestamp(10, 1))
         var kept = story
-        story.put("w5", client: 2, over: nil, at: HistoryStamp(20, 0))
+        story.put("w5", client: 2, over: nil, at: HistoryTimestamp(20, 0))
         story.scan([], region: 1, filter: "8")
         #expect(story.verdict(.pages) == .valid)
         // What was not there cannot be deleted.
-        kept.delete("w6", client: 2, over: nil, at: HistoryStamp(20, 0))
+        kept.delete("w6", client: 2, over: nil, at: HistoryTimestamp(20, 0))
         kept.scan([], region: 1, filter: "8")
         #expect(kept.verdict(.pages)?.isInvalid == true)
     }
@@ -49,7 +49,7 @@ struct PageMutation: CustomTestStringConvertible, Sendable {
             guard let events = mutation.corrupt(history) else { continue }
             fits += 1
             history.events = events
-            let verdict = Judge.judge(history, CheckPlan(checks: [mutation.check])).verdict
+            let verdict = HistoryChecker.check(history, CheckPlan(checks: [mutation.check])).verdict
             guard verdict.isInvalid else {
                 Issue.record("seed \(seed): \(mutation.name): \(verdict)")
                 return
@@ -64,7 +64,7 @@ extension History {
     /// The requests of pages, by their numbers.
     fileprivate var requests: [UInt64: PageRequest] {
         var found: [UInt64: PageRequest] = [:]
-        for case .ask(let request) in self.events { found[request.id] = request }
+        for case .pageRequest(let request) in self.events { found[request.id] = request }
         return found
     }
 
@@ -149,9 +149,9 @@ extension PageMutation {
             events.insert(.row(found.row), at: found.at)
             events = events.map { event in
                 // The page has room for it.
-                guard case .ask(var request) = event else { return event }
+                guard case .pageRequest(var request) = event else { return event }
                 request.limit = nil
-                return .ask(request)
+                return .pageRequest(request)
             }
             return events
         },
@@ -168,7 +168,7 @@ extension PageMutation {
         PageMutation(name: "an index is out of order") { history in
             let found = history.row { request, row, place in
                 guard case .row(let next) = history.events[place + 1] else { return false }
-                return request.index != nil && next.id == request.id && next.place != row.place
+                return request.index != nil && next.id == request.id && next.indexKey != row.indexKey
             }
             guard let found else { return nil }
             var events = history.events
@@ -180,22 +180,22 @@ extension PageMutation {
                 return nil
             }
             return history.events.map { event in
-                guard case .ask(var request) = event, request.id == found.request.id else {
+                guard case .pageRequest(var request) = event, request.id == found.request.id else {
                     return event
                 }
                 // A text that the history has, and that no sort key precedes.
                 request.range = RowRange(.less, request.order)
-                return .ask(request)
+                return .pageRequest(request)
             }
         },
         PageMutation(name: "a page is larger than its limit") { history in
             guard let found = history.row(where: { _, _, _ in true }) else { return nil }
             return history.events.map { event in
-                guard case .ask(var request) = event, request.id == found.request.id else {
+                guard case .pageRequest(var request) = event, request.id == found.request.id else {
                     return event
                 }
                 request.limit = 0
-                return .ask(request)
+                return .pageRequest(request)
             }
         },
         PageMutation(name: "at rest an index shows more to one than to another") { history in
@@ -208,7 +208,7 @@ extension PageMutation {
             }
             // Two walks have to be there to be compared.
             let walks = history.events[(rest ?? 0)...].count { event in
-                guard case .ask(let request) = event else { return false }
+                guard case .pageRequest(let request) = event else { return false }
                 return request.index != nil && request.filter == nil && request.after == nil
             }
             guard let found, walks > 1 else { return nil }

@@ -15,7 +15,7 @@ struct PageWorld {
 
     private struct Version {
         var write: WriteName
-        var stamp: HistoryStamp
+        var timestamp: HistoryTimestamp
         var number: Int
     }
 
@@ -60,14 +60,14 @@ struct PageWorld {
 
     private mutating func put(_ key: Int) {
         let name = self.history.names.write("w\(self.lastID + 1)")
-        let stamp = HistoryStamp(self.lastID + 1, 0)
-        let version = Version(write: name, stamp: stamp, number: self.chance.below(30) - 10)
+        let timestamp = HistoryTimestamp(self.lastID + 1, 0)
+        let version = Version(write: name, timestamp: timestamp, number: self.chance.below(30) - 10)
         self.change(key, .put, to: version)
     }
 
     private mutating func change(_ key: Int, _ kind: OperationKind, to version: Version?) {
         self.lastID += 1
-        let previous = self.items[key].map { Observed.write($0.write) } ?? .nothing
+        let previous = self.items[key].map { ObservedValue.write($0.write) } ?? .nothing
         let invocation = Invocation(
             id: self.lastID,
             client: 1,
@@ -79,9 +79,9 @@ struct PageWorld {
         )
         self.history.append(.invoke(invocation))
         self.items[key] = version
-        let stamp = HistoryStamp(self.lastID, 0)
+        let timestamp = HistoryTimestamp(self.lastID, 0)
         self.history.append(
-            .ok(Completion(id: self.lastID, previous: previous, stamp: stamp, time: self.now()))
+            .ok(Completion(id: self.lastID, previous: previous, timestamp: timestamp, time: self.now()))
         )
     }
 
@@ -110,7 +110,7 @@ struct PageWorld {
             request.limit = UInt64(limit)
             request.filter = filter.map { self.history.names.text($0) }
             request.after = after?.text
-            self.history.append(.ask(request))
+            self.history.append(.pageRequest(request))
             after = self.page(request, after?.place, limit, isIndex, filter)
             guard after != nil else { return }
             if !isAtRest, self.settings.isBusy { self.write() }
@@ -142,7 +142,7 @@ struct PageWorld {
                 id: request.id,
                 key: self.history.names.key(Self.text(place.1), table: "t"),
                 write: .write(version.write),
-                place: isIndex ? self.history.names.text("p|\(place.0)") : nil
+                indexKey: isIndex ? self.history.names.text("p|\(place.0)") : nil
             )
             self.history.append(.row(row))
         }

@@ -4,20 +4,20 @@ import Testing
 
 /// SDKs repeat a request with the same item, and so with the same name.
 @Suite("Writes that are tried again") struct RepeatedWriteTests {
-    enum Fate: CaseIterable { case done, refused, failed, lost }
+    enum Outcome: CaseIterable { case done, refused, failed, lost }
 
-    private func attempt(_ fate: Fate, at time: UInt64, _ story: inout Story) {
+    private func attempt(_ outcome: Outcome, at time: UInt64, _ story: inout Story) {
         let id = story.begin(.put, "a")
-        switch fate {
-        case .done: story.wrote(id, at: HistoryStamp(time, 0))
+        switch outcome {
+        case .done: story.wrote(id, at: HistoryTimestamp(time, 0))
         case .refused: story.refused(id)
         case .failed: story.failed(id, "TransactionConflictException")
         case .lost: story.lost(id)
         }
     }
 
-    @Test("a name means the attempt that may have written", arguments: Fate.allCases, Fate.allCases)
-    func meaning(first: Fate, second: Fate) {
+    @Test("a name means the attempt that may have written", arguments: Outcome.allCases, Outcome.allCases)
+    func meaning(first: Outcome, second: Outcome) {
         var story = Story(host: .gateway)
         self.attempt(first, at: 1, &story)
         self.attempt(second, at: 2, &story)

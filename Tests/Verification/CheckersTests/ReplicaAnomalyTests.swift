@@ -4,16 +4,16 @@ import Testing
 
 /// Each anomaly of replicas that has a name, as few events as it takes, and who must find it.
 @Suite("Anomalies by name, replicas") struct ReplicaAnomalyTests {
-    private let early = HistoryStamp(10, 0)
-    private let late = HistoryStamp(20, 1)
+    private let early = HistoryTimestamp(10, 0)
+    private let late = HistoryTimestamp(20, 1)
 
     @Test("resurrected delete: an older put is applied after a newer delete")
     func resurrection() throws {
         var story = Story()
-        story.apply("a", on: "n", sequence: 1, at: HistoryStamp(10, 0))
-        story.apply("d", on: "n", sequence: 2, at: HistoryStamp(30, 0), isDelete: true)
+        story.apply("a", on: "n", sequence: 1, at: HistoryTimestamp(10, 0))
+        story.apply("d", on: "n", sequence: 2, at: HistoryTimestamp(30, 0), isDelete: true)
         #expect(story.verdict(.noResurrection) == .valid)
-        story.apply("b", on: "n", sequence: 3, at: HistoryStamp(20, 1))
+        story.apply("b", on: "n", sequence: 3, at: HistoryTimestamp(20, 1))
         let found = try #require(story.verdict(.noResurrection)?.counterexample)
         #expect(found.summary == "t/k: an older version returned after a delete")
         #expect(found.lines.count == 2)
@@ -23,7 +23,7 @@ import Testing
     @Test("divergent tie: each region keeps its own of two equal times")
     func divergentTie() {
         var story = Story()
-        let (mine, yours) = (HistoryStamp(10, 0), HistoryStamp(10, 1))
+        let (mine, yours) = (HistoryTimestamp(10, 0), HistoryTimestamp(10, 1))
         story.apply("a", on: "n", of: 0, sequence: 1, at: mine)
         story.apply("b", on: "m", of: 1, sequence: 1, at: yours)
         var right = story
@@ -43,8 +43,8 @@ import Testing
     func lostInTransit() throws {
         var story = Story()
         story.put("a", over: nil, at: self.early)
-        story.put("b", over: "a", at: HistoryStamp(11, 0))
-        story.final("b", on: "n", of: 0, at: HistoryStamp(11, 0))
+        story.put("b", over: "a", at: HistoryTimestamp(11, 0))
+        story.final("b", on: "n", of: 0, at: HistoryTimestamp(11, 0))
         story.final("a", on: "m", of: 1, at: self.early)
         let found = try #require(story.verdict(.nothingLost)?.counterexample)
         #expect(found.lines.count == 2 && found.lines[1].contains("m ends with a"))
@@ -100,36 +100,36 @@ import Testing
     func logsDiffer() {
         var story = Story()
         story.apply("a", on: "n", sequence: 1, at: self.early)
-        story.apply("b", on: "o", sequence: 1, at: HistoryStamp(11, 0))
+        story.apply("b", on: "o", sequence: 1, at: HistoryTimestamp(11, 0))
         #expect(story.verdict(.replicasAgree)?.isInvalid == true)
     }
 
     @Test("a node that restarts may repeat its log, and nothing else")
     func replay() {
         var story = Story()
-        let stamps = (1...3).map { HistoryStamp(UInt64($0) * 10, 0) }
-        for (index, stamp) in stamps.enumerated() {
-            story.apply("w\(index)", on: "n", sequence: UInt64(index) + 1, at: stamp)
+        let timestamps = (1...3).map { HistoryTimestamp(UInt64($0) * 10, 0) }
+        for (index, timestamp) in timestamps.enumerated() {
+            story.apply("w\(index)", on: "n", sequence: UInt64(index) + 1, at: timestamp)
         }
-        story.apply("w1", on: "n", sequence: 2, at: stamps[1])
-        story.apply("w2", on: "n", sequence: 3, at: stamps[2])
-        story.apply("w3", on: "n", sequence: 4, at: HistoryStamp(40, 0))
+        story.apply("w1", on: "n", sequence: 2, at: timestamps[1])
+        story.apply("w2", on: "n", sequence: 3, at: timestamps[2])
+        story.apply("w3", on: "n", sequence: 4, at: HistoryTimestamp(40, 0))
         #expect(story.judged().verdict == .valid)
-        #expect(story.judged()[.monotoneReplicas]?.figure("repeated after restarts") == 2)
-        story.apply("w4", on: "n", sequence: 2, at: HistoryStamp(50, 0))
+        #expect(story.judged()[.monotoneReplicas]?.metric("repeated after restarts") == 2)
+        story.apply("w4", on: "n", sequence: 2, at: HistoryTimestamp(50, 0))
         #expect(story.verdict(.replicasAgree)?.isInvalid == true)
     }
 
     @Test("a node that lost its disk may be given by its log what a snapshot gave it before")
-    func refilled() {
+    func rebuilt() {
         var story = Story()
-        let stamps = (1...4).map { HistoryStamp(UInt64($0) * 10, 0) }
+        let timestamps = (1...4).map { HistoryTimestamp(UInt64($0) * 10, 0) }
         for place in [1, 3, 1, 2, 3, 4] {
-            let stamp = stamps[place - 1]
-            story.apply("w\(place)", on: "n", sequence: UInt64(place), at: stamp)
+            let timestamp = timestamps[place - 1]
+            story.apply("w\(place)", on: "n", sequence: UInt64(place), at: timestamp)
         }
         #expect(story.judged().verdict == .valid)
-        story.apply("w5", on: "n", sequence: 5, at: HistoryStamp(35, 0))
+        story.apply("w5", on: "n", sequence: 5, at: HistoryTimestamp(35, 0))
         #expect(story.verdict(.monotoneReplicas)?.isInvalid == true)
     }
 
@@ -138,9 +138,9 @@ import Testing
         var story = Story()
         story.put("a", over: nil, at: self.early)
         story.apply("a", on: "n", sequence: 1, at: self.early)
-        #expect(story.verdict(.oneStamp) == .valid)
-        story.apply("a", on: "n", sequence: 2, at: HistoryStamp(11, 0))
-        #expect(story.verdict(.oneStamp)?.isInvalid == true)
+        #expect(story.verdict(.oneTimestamp) == .valid)
+        story.apply("a", on: "n", sequence: 2, at: HistoryTimestamp(11, 0))
+        #expect(story.verdict(.oneTimestamp)?.isInvalid == true)
     }
 
     @Test("true conflict: neither had seen the other; listed with its loser, once")
@@ -154,9 +154,9 @@ import Testing
         story.apply("a", on: "m", of: 1, sequence: 2, at: self.early, .older, against: self.late)
         let result = try #require(story.judged()[.conflicts])
         #expect(result.verdict == .valid)
-        #expect(result.figure("true conflicts") == 1 && result.figure("skew inversions") == 0)
+        #expect(result.metric("true conflicts") == 1 && result.metric("skew inversions") == 0)
         #expect(
-            result.listed == [
+            result.notices == [
                 "t/k: a (10 us-east-1) lost to b (20 eu-west-1), a concurrent write"
             ]
         )
@@ -170,32 +170,32 @@ import Testing
         story.apply("b", on: "m", of: 1, sequence: 2, at: self.late)
         story.apply("b", on: "n", of: 0, sequence: 2, at: self.late)
         let result = try #require(story.judged()[.conflicts])
-        #expect(result.figures.allSatisfy { $0.value == 0 })
+        #expect(result.metrics.allSatisfy { $0.value == 0 })
     }
 
     @Test("skew inversion: a write had seen another and loses to it")
     func skewInversion() throws {
         var story = Story()
-        let ahead = HistoryStamp(90, 0)
+        let ahead = HistoryTimestamp(90, 0)
         story.apply("a", on: "n", of: 0, sequence: 1, at: ahead)
         story.apply("a", on: "m", of: 1, sequence: 1, at: ahead)
         story.apply("b", on: "m", of: 1, sequence: 2, at: self.late, .older, against: ahead)
         story.apply("b", on: "n", of: 0, sequence: 2, at: self.late, .older, against: ahead)
         let result = try #require(story.judged()[.conflicts])
-        #expect(result.figure("skew inversions") == 1 && result.figure("true conflicts") == 0)
-        #expect(result.listed.first?.hasSuffix("an earlier write (clock skew)") == true)
+        #expect(result.metric("skew inversions") == 1 && result.metric("true conflicts") == 0)
+        #expect(result.notices.first?.hasSuffix("an earlier write (clock skew)") == true)
     }
 
     @Test("a version whose apply line was lost with its process is no contradiction")
     func lostLine() {
         var story = Story()
-        let stamps = [HistoryStamp(1, 0), HistoryStamp(2, 0), HistoryStamp(3, 1)]
-        story.put("a", over: nil, at: stamps[0])
-        story.apply("a", on: "n", sequence: 1, at: stamps[0])
-        story.put("b", over: "a", at: stamps[1])
-        story.put("c", client: 2, region: 1, at: stamps[2])
-        story.apply("c", on: "m", of: 1, sequence: 1, at: stamps[2])
-        story.apply("c", on: "n", sequence: 3, at: stamps[2], against: stamps[1])
+        let timestamps = [HistoryTimestamp(1, 0), HistoryTimestamp(2, 0), HistoryTimestamp(3, 1)]
+        story.put("a", over: nil, at: timestamps[0])
+        story.apply("a", on: "n", sequence: 1, at: timestamps[0])
+        story.put("b", over: "a", at: timestamps[1])
+        story.put("c", client: 2, region: 1, at: timestamps[2])
+        story.apply("c", on: "m", of: 1, sequence: 1, at: timestamps[2])
+        story.apply("c", on: "n", sequence: 3, at: timestamps[2], against: timestamps[1])
         story.get("c")
         #expect(story.verdict(.linearizability) == .valid)
     }
@@ -227,22 +227,22 @@ import Testing
         arguments: [2, 7] as [UInt64]
     )
     func comesBack(partition: UInt64) {
-        let stamps = [(10, 0), (20, 0), (30, 1), (40, 1)].map { HistoryStamp($0.0, $0.1) }
+        let timestamps = [(10, 0), (20, 0), (30, 1), (40, 1)].map { HistoryTimestamp($0.0, $0.1) }
         var story = Story()
-        story.put("a", over: nil, at: stamps[0])
-        story.put("b", over: "a", at: stamps[1])
-        story.apply("a", on: "m", of: 1, sequence: 1, at: stamps[0])
-        story.apply("b", on: "m", of: 1, sequence: 2, at: stamps[1], against: stamps[0])
-        story.put("c", client: 2, region: 1, over: "b", at: stamps[2])
-        story.apply("c", on: "m", of: 1, sequence: 3, at: stamps[2], against: stamps[1])
+        story.put("a", over: nil, at: timestamps[0])
+        story.put("b", over: "a", at: timestamps[1])
+        story.apply("a", on: "m", of: 1, sequence: 1, at: timestamps[0])
+        story.apply("b", on: "m", of: 1, sequence: 2, at: timestamps[1], against: timestamps[0])
+        story.put("c", client: 2, region: 1, over: "b", at: timestamps[2])
+        story.apply("c", on: "m", of: 1, sequence: 3, at: timestamps[2], against: timestamps[1])
         // The region that fills it has not heard of the later ones.
-        story.apply("a", on: "m", of: 1, partition: partition, sequence: 4, at: stamps[0])
+        story.apply("a", on: "m", of: 1, partition: partition, sequence: 4, at: timestamps[0])
         story.get("a", client: 2, region: 1)
         // Only another partition is another life.
         #expect(story.verdict(.linearizability)?.isInvalid == (partition == 2))
         // In its new life it is a register again.
-        story.put("d", client: 2, region: 1, over: "a", at: stamps[3])
-        story.apply("d", on: "m", of: 1, partition: partition, sequence: 5, at: stamps[3])
+        story.put("d", client: 2, region: 1, over: "a", at: timestamps[3])
+        story.apply("d", on: "m", of: 1, partition: partition, sequence: 5, at: timestamps[3])
         story.get("a", client: 2, region: 1)
         #expect(story.verdict(.linearizability)?.isInvalid == true)
     }

@@ -38,8 +38,8 @@ struct SmallTransactions: CustomStringConvertible {
 
     struct Version {
         var isDelete = false
-        var stamp: UInt64 = 0
-        var isStampTold = true
+        var timestamp: UInt64 = 0
+        var isTimestampTold = true
     }
 
     private(set) var acts: [Act] = []
@@ -92,8 +92,8 @@ struct SmallTransactions: CustomStringConvertible {
                 self.versions.append(
                     Version(
                         isDelete: isLoose && chance.oneIn(3),
-                        stamp: UInt64(self.versions.count + 1),
-                        isStampTold: telling == .all || isLoose && !chance.oneIn(3)
+                        timestamp: UInt64(self.versions.count + 1),
+                        isTimestampTold: telling == .all || isLoose && !chance.oneIn(3)
                     )
                 )
                 if isLoose, chance.oneIn(4) { part.seen = .untold }
@@ -117,9 +117,9 @@ struct SmallTransactions: CustomStringConvertible {
         guard !others.isEmpty else { return }
         let other = others[chance.below(others.count)]
         if let own = touch.version, telling != .replaced, chance.oneIn(3) {
-            let stamp = self.versions[own].stamp
-            self.versions[own].stamp = self.versions[other].stamp
-            self.versions[other].stamp = stamp
+            let timestamp = self.versions[own].timestamp
+            self.versions[own].timestamp = self.versions[other].timestamp
+            self.versions[other].timestamp = timestamp
         } else if touch.seen != .untold {
             let isNothing = self.versions[other].isDelete || chance.oneIn(4)
             self.acts[act].parts[part].seen = isNothing ? .nothing : .version(other)
@@ -171,7 +171,7 @@ struct SmallTransactions: CustomStringConvertible {
             isNeeded.append(isLeft[index] && self.hasHappened(act) && !self.isVague(act))
             if isLeft[index], !isNeeded[index] { ends[index] = .max }
         }
-        let states = [(seen: Seen, stamp: UInt64)](repeating: (.nothing, 0), count: self.keys)
+        let states = [(seen: Seen, timestamp: UInt64)](repeating: (.nothing, 0), count: self.keys)
         return self.extends(states, isLeft, isNeeded, begins, ends)
     }
 
@@ -179,22 +179,22 @@ struct SmallTransactions: CustomStringConvertible {
     private func isIdle(_ act: Act) -> Bool {
         guard !act.isTransaction, let version = act.parts[0].version else { return false }
         return self.versions[version].isDelete && act.parts[0].seen == .nothing
-            && !self.versions[version].isStampTold
+            && !self.versions[version].isTimestampTold
     }
 
     /// A write of its own of which nothing is told may be anywhere, so that it binds nobody.
     private func isVague(_ act: Act) -> Bool {
         guard !act.isTransaction, let version = act.parts[0].version else { return false }
-        return act.parts[0].seen == .untold && !self.isStampTold(version, act)
+        return act.parts[0].seen == .untold && !self.isTimestampTold(version, act)
             && !self.isSeen(version)
     }
 
-    private func isStampTold(_ version: Int, _ act: Act) -> Bool {
-        self.versions[version].isStampTold && act.outcome == .done
+    private func isTimestampTold(_ version: Int, _ act: Act) -> Bool {
+        self.versions[version].isTimestampTold && act.outcome == .done
     }
 
     private func extends(
-        _ states: [(seen: Seen, stamp: UInt64)],
+        _ states: [(seen: Seen, timestamp: UInt64)],
         _ isLeft: [Bool],
         _ isNeeded: [Bool],
         _ begins: [Int],
@@ -214,8 +214,8 @@ struct SmallTransactions: CustomStringConvertible {
 
     private func after(
         _ act: Act,
-        _ states: [(seen: Seen, stamp: UInt64)]
-    ) -> [(seen: Seen, stamp: UInt64)]? {
+        _ states: [(seen: Seen, timestamp: UInt64)]
+    ) -> [(seen: Seen, timestamp: UInt64)]? {
         var next = states
         for part in act.parts {
             let state = states[part.key]
@@ -223,10 +223,10 @@ struct SmallTransactions: CustomStringConvertible {
             guard let version = part.version else { continue }
             let made = self.versions[version]
             next[part.key].seen = made.isDelete ? .nothing : .version(version)
-            guard self.isStampTold(version, act) else { continue }
+            guard self.isTimestampTold(version, act) else { continue }
             // A delete of nothing that has a stamp is a version, too.
-            guard made.stamp > state.stamp else { return nil }
-            next[part.key].stamp = made.stamp
+            guard made.timestamp > state.timestamp else { return nil }
+            next[part.key].timestamp = made.timestamp
         }
         return next
     }
@@ -270,10 +270,10 @@ struct SmallTransactions: CustomStringConvertible {
             }
         guard let version = touch.version else { return .get(seen, key) }
         let made = self.versions[version]
-        let stamp = made.isStampTold ? made.stamp : nil
+        let timestamp = made.isTimestampTold ? made.timestamp : nil
         return made.isDelete
-            ? .delete("v\(version)", key, over: seen, at: stamp)
-            : .put("v\(version)", key, over: seen, at: stamp)
+            ? .delete("v\(version)", key, over: seen, at: timestamp)
+            : .put("v\(version)", key, over: seen, at: timestamp)
     }
 
     var description: String {

@@ -7,7 +7,7 @@ struct Part {
     var key: String
     var write: String?
     var seen: String?
-    var stamp: HistoryStamp?
+    var timestamp: HistoryTimestamp?
 
     static func put(
         _ write: String,
@@ -15,7 +15,7 @@ struct Part {
         over seen: String? = "?",
         at time: UInt64? = nil
     ) -> Part {
-        Part(operation: .put, key: key, write: write, seen: seen, stamp: stamp(time))
+        Part(operation: .put, key: key, write: write, seen: seen, timestamp: timestamp(time))
     }
 
     static func delete(
@@ -24,14 +24,14 @@ struct Part {
         over seen: String? = "?",
         at time: UInt64? = nil
     ) -> Part {
-        Part(operation: .delete, key: key, write: write, seen: seen, stamp: stamp(time))
+        Part(operation: .delete, key: key, write: write, seen: seen, timestamp: timestamp(time))
     }
 
     static func get(_ seen: String?, _ key: String, at time: UInt64? = nil) -> Part {
-        Part(operation: .get, key: key, seen: seen, stamp: stamp(time))
+        Part(operation: .get, key: key, seen: seen, timestamp: timestamp(time))
     }
 
-    private static func stamp(_ time: UInt64?) -> HistoryStamp? { time.map { HistoryStamp($0, 0) } }
+    private static func timestamp(_ time: UInt64?) -> HistoryTimestamp? { time.map { HistoryTimestamp($0, 0) } }
 }
 
 extension Story {
@@ -58,9 +58,9 @@ extension Story {
     mutating func commit(_ first: UInt64, _ parts: [Part]) {
         for (id, part) in zip(first..., parts) {
             if part.operation == .get {
-                self.read(id, part.seen, at: part.stamp)
+                self.read(id, part.seen, at: part.timestamp)
             } else {
-                self.wrote(id, over: part.seen, at: part.stamp)
+                self.wrote(id, over: part.seen, at: part.timestamp)
             }
         }
     }

@@ -22,7 +22,7 @@ struct Story {
 
     mutating func key(_ key: String) -> KeyName { self.history.names.key(key, table: "t") }
 
-    mutating func observed(_ text: String?) -> Observed {
+    mutating func observed(_ text: String?) -> ObservedValue {
         guard let text else { return .nothing }
         return text == "?" ? .unknown : .write(self.history.names.write(text))
     }
@@ -56,34 +56,34 @@ struct Story {
         return self.lastID
     }
 
-    mutating func wrote(_ id: UInt64, over previous: String? = "?", at stamp: HistoryStamp? = nil) {
+    mutating func wrote(_ id: UInt64, over previous: String? = "?", at timestamp: HistoryTimestamp? = nil) {
         let previous = self.observed(previous)
         self.history.append(
-            .ok(Completion(id: id, previous: previous, stamp: stamp, time: self.now()))
+            .ok(Completion(id: id, previous: previous, timestamp: timestamp, time: self.now()))
         )
     }
 
-    mutating func read(_ id: UInt64, _ write: String?, at stamp: HistoryStamp? = nil) {
+    mutating func read(_ id: UInt64, _ write: String?, at timestamp: HistoryTimestamp? = nil) {
         let write = self.observed(write)
-        self.history.append(.ok(Completion(id: id, write: write, stamp: stamp, time: self.now())))
+        self.history.append(.ok(Completion(id: id, write: write, timestamp: timestamp, time: self.now())))
     }
 
     mutating func refused(_ id: UInt64, saw previous: String? = "?") {
-        let error = self.history.names.text(Refusal.conditionFailed)
+        let error = self.history.names.text(FailedOperation.conditionFailed)
         let previous = self.observed(previous)
         self.history.append(
-            .fail(Refusal(id: id, error: error, previous: previous, time: self.now()))
+            .fail(FailedOperation(id: id, error: error, previous: previous, time: self.now()))
         )
     }
 
     mutating func failed(_ id: UInt64, _ error: String = "ValidationException") {
         let error = self.history.names.text(error)
-        self.history.append(.fail(Refusal(id: id, error: error, time: self.now())))
+        self.history.append(.fail(FailedOperation(id: id, error: error, time: self.now())))
     }
 
     mutating func lost(_ id: UInt64) {
         let error = self.history.names.text("time-out")
-        self.history.append(.info(Doubt(id: id, error: error, time: self.now())))
+        self.history.append(.info(IndeterminateOperation(id: id, error: error, time: self.now())))
     }
 
     /// A put, begun and ended.
@@ -93,10 +93,10 @@ struct Story {
         client: UInt32 = 1,
         region: RegionRank = 0,
         over previous: String? = "?",
-        at stamp: HistoryStamp? = nil
+        at timestamp: HistoryTimestamp? = nil
     ) {
         let id = self.begin(.put, write, key: key, client: client, region: region)
-        self.wrote(id, over: previous, at: stamp)
+        self.wrote(id, over: previous, at: timestamp)
     }
 
     mutating func delete(
@@ -104,10 +104,10 @@ struct Story {
         client: UInt32 = 1,
         region: RegionRank = 0,
         over previous: String? = "?",
-        at stamp: HistoryStamp? = nil
+        at timestamp: HistoryTimestamp? = nil
     ) {
         let id = self.begin(.delete, write, client: client, region: region)
-        self.wrote(id, over: previous, at: stamp)
+        self.wrote(id, over: previous, at: timestamp)
     }
 
     mutating func get(
@@ -115,11 +115,11 @@ struct Story {
         key: String = "k",
         client: UInt32 = 1,
         region: RegionRank = 0,
-        at stamp: HistoryStamp? = nil,
+        at timestamp: HistoryTimestamp? = nil,
         strong: Bool = true
     ) {
         let id = self.begin(.get, key: key, client: client, region: region, strong: strong)
-        self.read(id, write, at: stamp)
+        self.read(id, write, at: timestamp)
     }
 
     /// The region makes the table, or gets a replica of another region's.
@@ -137,7 +137,7 @@ struct Story {
         let table = self.history.names.table("t")
         self.history.append(
             .table(
-                TableBirth(
+                TableCreationEvent(
                     table,
                     in: region,
                     from: origin,
@@ -166,7 +166,7 @@ struct Story {
         )
         request.isConsistent = true
         request.filter = filter.map { self.history.names.text($0) }
-        self.history.append(.ask(request))
+        self.history.append(.pageRequest(request))
         for (key, write) in rows {
             let row = PageRow(id: self.lastID, key: self.key(key), write: self.observed(write))
             self.history.append(.row(row))
@@ -182,13 +182,13 @@ struct Story {
         of region: RegionRank = 0,
         partition: UInt64? = nil,
         sequence: UInt64,
-        at stamp: HistoryStamp,
+        at timestamp: HistoryTimestamp,
         isDelete: Bool = false,
         _ decision: ApplyDecision = .applied,
-        against: HistoryStamp? = nil,
+        against: HistoryTimestamp? = nil,
         key: String = "k"
     ) {
-        let application = Application(
+        let application = ApplyEvent(
             node: self.history.names.node(node),
             region: region,
             partition: partition ?? UInt64(region) + 1,
@@ -196,7 +196,7 @@ struct Story {
             key: self.key(key),
             write: self.observed(write),
             isDelete: isDelete,
-            stamp: stamp,
+            timestamp: timestamp,
             decision: decision,
             against: against,
             time: self.now()
@@ -208,7 +208,7 @@ struct Story {
         _ write: String?,
         on node: String,
         of region: RegionRank = 0,
-        at stamp: HistoryStamp? = nil,
+        at timestamp: HistoryTimestamp? = nil,
         isDelete: Bool = false
     ) {
         let state = FinalState(
@@ -216,7 +216,7 @@ struct Story {
             region: region,
             key: self.key("k"),
             write: self.observed(write),
-            stamp: stamp,
+            timestamp: timestamp,
             isDelete: isDelete
         )
         self.history.append(.final(state))
@@ -224,7 +224,7 @@ struct Story {
 
     // MARK: Verdicts
 
-    func judged(_ plan: CheckPlan = CheckPlan()) -> CheckReport { Judge.judge(self.history, plan) }
+    func judged(_ plan: CheckPlan = CheckPlan()) -> CheckReport { HistoryChecker.check(self.history, plan) }
 
     func verdict(_ check: Check) -> Verdict? {
         self.judged(CheckPlan(checks: [check]))[check]?.verdict

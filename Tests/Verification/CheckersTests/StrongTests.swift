@@ -4,9 +4,9 @@ import Testing
 
 @Suite("A strong table is one register a key, over all its regions")
 struct StrongTests {
-    private let a = HistoryStamp(5, 0)
-    private let b = HistoryStamp(6, 1)
-    private let c = HistoryStamp(7, 0)
+    private let a = HistoryTimestamp(5, 0)
+    private let b = HistoryTimestamp(6, 1)
+    private let c = HistoryTimestamp(7, 0)
 
     private func story(isStrong: Bool) -> Story {
         var story = Story()
@@ -24,7 +24,7 @@ struct StrongTests {
             story.get("b", key: "other")
             story.get(nil, client: 2, region: 1)
             #expect(story.judged().verdict.isInvalid == isStrong)
-            let result = Judge.acrossRegions(try Evidence(story.history), story.history.names)
+            let result = HistoryChecker.checkAcrossRegions(try Evidence(story.history), story.history.names)
             #expect(result.judged == 2 && result.violations == 1)
             #expect(result.verdict.counterexample?.summary.hasPrefix("t/k: ") == true)
         }
@@ -67,6 +67,6 @@ struct StrongTests {
         story.wrote(second, over: "a", at: self.b)
         let report = story.judged()
         #expect(report.verdict == .valid)
-        #expect(report[.conflicts]?.figures.allSatisfy { $0.value == 0 } == true)
+        #expect(report[.conflicts]?.metrics.allSatisfy { $0.value == 0 } == true)
     }
 }

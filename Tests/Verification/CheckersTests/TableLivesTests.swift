@@ -7,13 +7,13 @@ import Testing
     private func madeAgain(host: HistoryHost = .gateway) -> Story {
         var story = Story(host: host)
         story.makeTable()
-        story.put("a", over: nil, at: HistoryStamp(5, 0))
-        story.put("gone", key: "other", over: nil, at: HistoryStamp(6, 0))
+        story.put("a", over: nil, at: HistoryTimestamp(5, 0))
+        story.put("gone", key: "other", over: nil, at: HistoryTimestamp(6, 0))
         story.scan([("k", "a"), ("other", "gone")])
         story.makeTable()
         story.get(nil)
         story.scan([])
-        story.put("b", over: nil, at: HistoryStamp(9, 0))
+        story.put("b", over: nil, at: HistoryTimestamp(9, 0))
         story.scan([("k", "b")])
         return story
     }
@@ -35,11 +35,11 @@ import Testing
                     on: "us-east-1-a",
                     partition: partition,
                     sequence: 1,
-                    at: HistoryStamp(time, 0)
+                    at: HistoryTimestamp(time, 0)
                 )
             }
         }
-        story.final("b", on: "us-east-1-a", at: HistoryStamp(9, 0))
+        story.final("b", on: "us-east-1-a", at: HistoryTimestamp(9, 0))
         self.expectGood(story)
     }
 
@@ -53,8 +53,8 @@ import Testing
     @Test("what the second one loses is found, and named after it")
     func lost() throws {
         var story = self.madeAgain()
-        story.put("c", key: "other", over: nil, at: HistoryStamp(12, 0))
-        story.final("b", on: "us-east-1-a", at: HistoryStamp(9, 0))
+        story.put("c", key: "other", over: nil, at: HistoryTimestamp(12, 0))
+        story.final("b", on: "us-east-1-a", at: HistoryTimestamp(9, 0))
         let found = try #require(story.verdict(.nothingLost)?.counterexample)
         #expect(found.summary.hasPrefix("t (2)/other: "))
     }
@@ -63,10 +63,10 @@ import Testing
     func namesakes() {
         var story = Story(host: .gateway)
         for region in [0, 1] as [RegionRank] {
-            let stamp = HistoryStamp(5 + UInt64(region), region)
+            let timestamp = HistoryTimestamp(5 + UInt64(region), region)
             story.makeTable(in: region)
-            story.put("w\(region)", region: region, over: nil, at: stamp)
-            story.final("w\(region)", on: "node \(region)", of: region, at: stamp)
+            story.put("w\(region)", region: region, over: nil, at: timestamp)
+            story.final("w\(region)", on: "node \(region)", of: region, at: timestamp)
         }
         self.expectGood(story)
     }
@@ -76,12 +76,12 @@ import Testing
         var story = isSecond ? self.madeAgain() : Story(host: .gateway)
         if !isSecond { story.makeTable() }
         story.makeTable(in: 1, from: 0)
-        story.put("c", at: HistoryStamp(20, 0))
-        story.final("c", on: "us-east-1-a", at: HistoryStamp(20, 0))
+        story.put("c", at: HistoryTimestamp(20, 0))
+        story.final("c", on: "us-east-1-a", at: HistoryTimestamp(20, 0))
         var good = story
-        good.final("c", on: "eu-west-1-a", of: 1, at: HistoryStamp(20, 0))
+        good.final("c", on: "eu-west-1-a", of: 1, at: HistoryTimestamp(20, 0))
         self.expectGood(good)
-        story.final("b", on: "eu-west-1-a", of: 1, at: HistoryStamp(9, 0))
+        story.final("b", on: "eu-west-1-a", of: 1, at: HistoryTimestamp(9, 0))
         #expect(story.verdict(.convergence)?.isInvalid == true)
     }
 }

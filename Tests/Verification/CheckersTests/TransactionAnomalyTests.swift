@@ -62,7 +62,7 @@ import Testing
     @Test("lost update: two transactions replaced the same")
     func lostUpdate() throws {
         var story = Story()
-        story.put("a", key: "x", over: nil, at: HistoryStamp(1, 0))
+        story.put("a", key: "x", over: nil, at: HistoryTimestamp(1, 0))
         let (one, other) = (
             [Part.put("b", "x", over: "a", at: 2)], [Part.put("c", "x", over: "a", at: 3)]
         )
@@ -99,7 +99,7 @@ import Testing
                   t/x: [+0.004000 s … +0.005000 s] us-east-1 client 2: get → a
                 """
         )
-        story.apply("b", on: "us-east-1-a", sequence: 1, at: HistoryStamp(1, 0), key: "y")
+        story.apply("b", on: "us-east-1-a", sequence: 1, at: HistoryTimestamp(1, 0), key: "y")
         #expect(story.verdict(.transactions)?.isInvalid == true)
     }
 

@@ -23,7 +23,7 @@ struct TransactionWorld {
 
     private struct Item {
         var write: WriteName
-        var stamp: HistoryStamp
+        var timestamp: HistoryTimestamp
         var isDelete: Bool
     }
 
@@ -34,8 +34,8 @@ struct TransactionWorld {
         var write: WriteName?
         var condition = WriteCondition.none
         var isStrong = true
-        var seen = Observed.unknown
-        var stamp: HistoryStamp?
+        var seen = ObservedValue.unknown
+        var timestamp: HistoryTimestamp?
         /// It was this part that could not be.
         var isRefused = false
     }
@@ -195,15 +195,15 @@ struct TransactionWorld {
                 let error = self.history.names.text("time-out")
                 self.history.append(
                     part.kind == .get
-                        ? .fail(Refusal(id: part.id, error: error, time: now))
-                        : .info(Doubt(id: part.id, error: error, time: now))
+                        ? .fail(FailedOperation(id: part.id, error: error, time: now))
+                        : .info(IndeterminateOperation(id: part.id, error: error, time: now))
                 )
             } else if let error = request.error {
-                let name = part.isRefused ? Refusal.conditionFailed : error
+                let name = part.isRefused ? FailedOperation.conditionFailed : error
                 let text = self.history.names.text(name)
                 let seen = part.isRefused ? part.seen : .unknown
                 self.history.append(
-                    .fail(Refusal(id: part.id, error: text, previous: seen, time: now))
+                    .fail(FailedOperation(id: part.id, error: text, previous: seen, time: now))
                 )
             } else {
                 let isRead = part.kind == .get
@@ -211,7 +211,7 @@ struct TransactionWorld {
                     id: part.id,
                     write: isRead ? part.seen : .unknown,
                     previous: isRead ? .unknown : part.seen,
-                    stamp: part.stamp,
+                    timestamp: part.timestamp,
                     time: now
                 )
                 self.history.append(.ok(completion))
@@ -259,7 +259,7 @@ struct TransactionWorld {
         if let item, !item.isDelete { part.seen = .write(item.write) }
         // A table of one region keeps no tombstones.
         if part.kind == .get, self.regions.count > 1 || part.seen != .nothing {
-            part.stamp = item?.stamp
+            part.timestamp = item?.timestamp
         }
         if case .exists(let exists) = part.condition {
             part.isRefused = (part.seen != .nothing) != exists
@@ -268,11 +268,11 @@ struct TransactionWorld {
 
     private mutating func write(_ part: inout Part, in region: Int) {
         guard let write = part.write, part.kind != .delete || part.seen != .nothing else { return }
-        let former = self.regions[region].items[part.key]?.stamp.time ?? 0
+        let former = self.regions[region].items[part.key]?.timestamp.time ?? 0
         self.regions[region].clock = max(self.regions[region].clock, former) + 1
-        let stamp = HistoryStamp(self.regions[region].clock, RegionRank(region))
-        part.stamp = stamp
-        let item = Item(write: write, stamp: stamp, isDelete: part.kind == .delete)
+        let timestamp = HistoryTimestamp(self.regions[region].clock, RegionRank(region))
+        part.timestamp = timestamp
+        let item = Item(write: write, timestamp: timestamp, isDelete: part.kind == .delete)
         self.apply(item, to: part.key, in: region)
         for other in self.regions.indices where other != region {
             self.regions[other].inbox.append((part.key, item))
@@ -281,11 +281,11 @@ struct TransactionWorld {
 
     private mutating func apply(_ item: Item, to key: Int, in region: Int) {
         let held = self.regions[region].items[key]
-        let isNewer = held.map { $0.stamp < item.stamp } ?? true
+        let isNewer = held.map { $0.timestamp < item.timestamp } ?? true
         if isNewer { self.regions[region].items[key] = item }
         guard self.settings.hasLines else { return }
         self.regions[region].sequence += 1
-        let application = Application(
+        let application = ApplyEvent(
             node: self.nodes[region],
             region: RegionRank(region),
             partition: UInt64(region),
@@ -294,9 +294,9 @@ struct TransactionWorld {
             // An item that is gone names nobody.
             write: item.isDelete ? .unknown : .write(item.write),
             isDelete: item.isDelete,
-            stamp: item.stamp,
+            timestamp: item.timestamp,
             decision: isNewer ? .applied : .older,
-            against: held?.stamp,
+            against: held?.timestamp,
             time: self.tick()
         )
         self.history.append(.apply(application))
@@ -321,7 +321,7 @@ struct TransactionWorld {
                     region: RegionRank(rank),
                     key: self.keys[key],
                     write: isLive ? item.map { .write($0.write) } ?? .nothing : .nothing,
-                    stamp: item?.stamp,
+                    timestamp: item?.timestamp,
                     isDelete: item?.isDelete ?? false
                 )
                 self.history.append(.final(state))

@@ -13,7 +13,7 @@ import Testing
     @Test("pass every check, in one region and in several", arguments: 0..<400 as Range<UInt64>)
     func honest(seed: UInt64) {
         let history = TransactionWorld.history(seed: seed, Self.settings(seed))
-        let report = Judge.judge(history)
+        let report = HistoryChecker.check(history)
         for result in report.results where result.verdict != .valid {
             Issue.record("seed \(seed): \(result.check.rawValue): \(result.verdict)")
         }
@@ -28,7 +28,7 @@ import Testing
             settings.hasLines = false
             settings.hasDoubts = seed % 2 == 0
             let history = TransactionWorld.history(seed: seed, settings)
-            for result in Judge.judge(history).results where result.verdict != .valid {
+            for result in HistoryChecker.check(history).results where result.verdict != .valid {
                 guard result.check == .transactions, settings.hasDoubts,
                     case .unknown = result.verdict
                 else {
@@ -52,13 +52,13 @@ import Testing
     private static let mutations = [
         Mutation(testDescription: "a transaction reads what was replaced before it began") {
             history in
-            let (staler, stamps) = (history.stalerValues(), history.stamps())
+            let (staler, timestamps) = (history.stalerValues(), history.timestamps())
             return history.editRead { read, completion in
                 guard read.transaction != nil, let older = staler[read.id],
-                    let stamp = stamps[older]
+                    let timestamp = timestamps[older]
                 else { return false }
                 completion.write = .write(older)
-                completion.stamp = stamp
+                completion.timestamp = timestamp
                 return true
             }
         },
@@ -81,19 +81,19 @@ import Testing
                 guard case .ok(let completion) = event, let chosen,
                     open[completion.id]?.transaction == chosen
                 else { continue }
-                let refusal = Refusal(id: completion.id, error: error, time: completion.time)
-                history.events[index] = .fail(refusal)
+                let rejection = FailedOperation(id: completion.id, error: error, time: completion.time)
+                history.events[index] = .fail(rejection)
             }
             return chosen != nil
         },
         Mutation(testDescription: "a write's stamp is older than what it replaced") { history in
-            let stamps = history.stamps()
+            let timestamps = history.timestamps()
             return history.editCompletion { invocation, completion in
                 guard invocation.transaction != nil, invocation.write != nil,
-                    let previous = completion.previous.name, let stamp = stamps[previous],
-                    stamp.time > 1
+                    let previous = completion.previous.name, let timestamp = timestamps[previous],
+                    timestamp.time > 1
                 else { return false }
-                completion.stamp = HistoryStamp(0, stamp.region)
+                completion.timestamp = HistoryTimestamp(0, timestamp.region)
                 return true
             }
         },
@@ -110,7 +110,7 @@ import Testing
             var history = TransactionWorld.history(seed: seed, settings)
             guard mutation.corrupt(&history) else { continue }
             fits += 1
-            let verdict = Judge.judge(history, CheckPlan(checks: [.transactions])).verdict
+            let verdict = HistoryChecker.check(history, CheckPlan(checks: [.transactions])).verdict
             #expect(verdict.isInvalid, "seed \(seed): \(mutation.testDescription): \(verdict)")
         }
         #expect(fits >= 20, "\(mutation.testDescription) fits \(fits) of 60 histories")
@@ -127,10 +127,10 @@ import Testing
             settings.keys = 1_000
             settings.clients = 32
             let history = TransactionWorld.history(seed: 1, settings)
-            let report = Judge.judge(history, CheckPlan(checks: [.transactions]))
+            let report = HistoryChecker.check(history, CheckPlan(checks: [.transactions]))
             let result = try #require(report[.transactions])
             #expect(result.verdict == .valid)
-            steps.append(Double(result.figure("steps") ?? 0))
+            steps.append(Double(result.metric("steps") ?? 0))
         }
         // Twice that where an order has to be looked for: what is quadratic takes a hundred times.
         #expect(steps[1] < steps[0] * 20, "\(steps)")

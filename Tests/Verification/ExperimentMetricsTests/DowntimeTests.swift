@@ -5,7 +5,7 @@ import Testing
 /// Programs that meet an outage of us-east-1 from 3 s to 13 s; times are milliseconds.
 @Suite("RTO from successes") struct DowntimeTests {
     private struct Program {
-        var requests: [Attempt] = []
+        var requests: [ClientAttempt] = []
         var observation = Observation()
 
         init(ending: Observation.Ending = .complete) {
@@ -18,12 +18,12 @@ import Testing
             every interval: Int = 20,
             in region: RegionRank = 0,
             taking duration: UInt64 = 2,
-            _ answer: Attempt.Answer = .served
+            _ response: ClientAttempt.Outcome = .served
         ) {
             for time in stride(from: times.lowerBound, to: times.upperBound, by: interval) {
                 let (start, end) = (Record.ms(time), Record.ms(time + duration))
                 self.requests.append(
-                    Attempt(start: start, end: end, region: region, kind: kind, answer: answer)
+                    ClientAttempt(start: start, end: end, region: region, kind: kind, outcome: response)
                 )
             }
         }
@@ -42,9 +42,9 @@ import Testing
             self.send(kind, time..<time + 1, taking: 1_000, .none)
         }
 
-        func measures(isOpenLoop: Bool = false) -> Measures {
+        func measures(isOpenLoop: Bool = false) -> RunMeasurements {
             let span = (Record.ms(3_000), Record.ms(13_000))
-            return Measures(
+            return RunMeasurements(
                 RunLog(host: .gateway),
                 Record().history.names,
                 attempts: self.requests,
@@ -54,10 +54,10 @@ import Testing
             )
         }
 
-        var rto: Reading { self.measures().reading(of: Subject(.rto)) }
+        var rto: MetricReading { self.measures().reading(of: MetricSelector(.rto)) }
 
         func verdict(limit: UInt64) -> String {
-            Expectation("", Subject(.rto), .below, Record.ms(limit)).result(of: self.rto).word
+            Expectation("", MetricSelector(.rto), .below, Record.ms(limit)).result(of: self.rto).word
         }
     }
 
@@ -74,7 +74,7 @@ import Testing
         var program = self.interrupted()
         program.send(.putItem, back..<20_000, in: 1)
         #expect(program.rto == .known(Record.ms(back + 2 - 3_000)))
-        #expect(program.measures().reading(of: Subject(.errorWindow)) == .known(Record.ms(1_100)))
+        #expect(program.measures().reading(of: MetricSelector(.errorWindow)) == .known(Record.ms(1_100)))
     }
 
     @Test("a trickle of successes does not end an outage")
@@ -169,7 +169,7 @@ import Testing
         #expect(program.verdict(limit: 5_000) == "undecided")
         #expect(program.verdict(limit: 11_000) == "held")
         #expect(
-            program.measures(isOpenLoop: true).reading(of: Subject(.rto)).value ?? 0 > 9_900_000_000
+            program.measures(isOpenLoop: true).reading(of: MetricSelector(.rto)).value ?? 0 > 9_900_000_000
         )
     }
 
@@ -221,7 +221,7 @@ import Testing
         program.send(.putItem, 0..<3_000, every: 30)
         program.send(.putItem, 3_000..<13_000, every: 30, .failed)
         program.send(.putItem, 13_000..<20_000, every: 30)
-        let rto = program.measures(isOpenLoop: isOpenLoop).reading(of: Subject(.rto))
+        let rto = program.measures(isOpenLoop: isOpenLoop).reading(of: MetricSelector(.rto))
         #expect(rto.caveat == nil && (9_900...10_100).contains((rto.value ?? 0) / 1_000_000))
     }
 
@@ -300,7 +300,7 @@ import Testing
             let error = (3_000..<13_000).contains(time) ? "InternalServerError" : nil
             record.ask(key: "k\(time / 1_000 % keys)", at: time, error: error)
         }
-        let rto = try #require(try record.measures().reading(of: Subject(.rto)).value)
+        let rto = try #require(try record.measures().reading(of: MetricSelector(.rto)).value)
         #expect(isIgnored ? rto == 0 : rto >= Record.ms(10_000))
     }
 
@@ -315,9 +315,9 @@ import Testing
         }
         let measures = program.measures()
         #expect(program.rto == .known(Record.ms(isHalf ? 8_950 : 9_007)))
-        #expect(measures.reading(of: Subject(.latency)) == .known(Record.ms(7)))
-        #expect(measures.reading(of: Subject(.latency, kind: .putItem)) == .known(Record.ms(2)))
+        #expect(measures.reading(of: MetricSelector(.latency)) == .known(Record.ms(7)))
+        #expect(measures.reading(of: MetricSelector(.latency, kind: .putItem)) == .known(Record.ms(2)))
         let availability: UInt64 = (241 - (isHalf ? 90 : 180)) * 1_000_000 / 241
-        #expect(measures.reading(of: Subject(.availability)) == .known(availability))
+        #expect(measures.reading(of: MetricSelector(.availability)) == .known(availability))
     }
 }

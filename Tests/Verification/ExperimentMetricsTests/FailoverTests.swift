@@ -10,18 +10,18 @@ import Testing
     private func readings(
         _ routes: [(RouteChange.Kind, UInt64)]?,
         failing: Range<UInt64>
-    ) -> [Reading] {
+    ) -> [MetricReading] {
         let attempts = stride(from: UInt64(0), to: 25_000, by: 100).map { start in
-            Attempt(
+            ClientAttempt(
                 start: start * Self.ms,
                 end: (start + (failing.contains(start) ? 1_000 : 2)) * Self.ms,
                 region: 0,
                 kind: .getItem,
-                answer: failing.contains(start) ? .none : .served
+                outcome: failing.contains(start) ? .none : .served
             )
         }
         let history = History(header: HistoryHeader(host: .gateway, regions: ["a", "b"]))
-        let measures = Measures(
+        let measures = RunMeasurements(
             RunLog(host: .gateway),
             history.names,
             attempts: attempts,
@@ -30,14 +30,14 @@ import Testing
             ],
             routes: routes?.map { RouteChange($0, at: $1 * Self.ms) }
         )
-        return ([.failover] + Figure.failoverParts).map { measures.reading(of: Subject($0)) }
+        return ([.failover] + ExperimentMetric.failoverParts).map { measures.reading(of: MetricSelector($0)) }
     }
 
-    private func known(_ values: UInt64...) -> [Reading] { values.map { .known($0 * Self.ms) } }
+    private func known(_ values: UInt64...) -> [MetricReading] { values.map { .known($0 * Self.ms) } }
 
     @Test("they add up to the whole; what came before the fault is none of them") func byChecks() {
         let readings = self.readings(
-            [(.redirected, 500), (.noticed, 4_000), (.answered, 4_000), (.redirected, 5_500)],
+            [(.redirected, 500), (.detected, 4_000), (.dnsChanged, 4_000), (.redirected, 5_500)],
             failing: 1_000..<5_500
         )
         #expect(readings == self.known(5_500, 3_000, 0, 1_500, 1_000))
@@ -45,7 +45,7 @@ import Testing
 
     @Test("a region that nobody is sent to is not what was detected") func standby() {
         let readings = self.readings(
-            [(.noticed, 2_000), (.noticed, 4_000), (.answered, 4_000), (.redirected, 5_500)],
+            [(.detected, 2_000), (.detected, 4_000), (.dnsChanged, 4_000), (.redirected, 5_500)],
             failing: 1_000..<5_500
         )
         #expect(readings == self.known(5_500, 3_000, 0, 1_500, 1_000))
@@ -53,7 +53,7 @@ import Testing
 
     @Test("a switch before the checks have noticed counts from the clients' alarm") func byHand() {
         let readings = self.readings(
-            [(.switched, 6_000), (.answered, 6_000), (.redirected, 6_500), (.noticed, 9_000)],
+            [(.switched, 6_000), (.dnsChanged, 6_000), (.redirected, 6_500), (.detected, 9_000)],
             failing: 1_000..<6_500
         )
         #expect(readings == self.known(6_500, 1_000, 4_000, 500, 1_000))
@@ -66,16 +66,16 @@ import Testing
         #expect(!isKnown(nil, 1_000..<20_000).contains(true))
         #expect(isKnown([], 1_000..<20_000) == [false, true, false, false, false])
         let early: [(RouteChange.Kind, UInt64)] = [
-            (.switched, 1_200), (.answered, 1_200), (.redirected, 1_500),
+            (.switched, 1_200), (.dnsChanged, 1_200), (.redirected, 1_500),
         ]
         #expect(isKnown(early, 1_000..<1_500) == [true, false, false, true, true])
         #expect(isKnown(early, 0..<0) == [false, false, false, true, false])
-        #expect(isKnown([(.forgotten, 900)] + early, 1_000..<1_500)[0])
-        #expect(!isKnown([(.forgotten, 1_100)] + early, 1_000..<1_500).contains(true))
+        #expect(isKnown([(.logTruncated, 900)] + early, 1_000..<1_500)[0])
+        #expect(!isKnown([(.logTruncated, 1_100)] + early, 1_000..<1_500).contains(true))
     }
 
     @Test("a healing is no failover") func healed() {
-        let begun: [(RouteChange.Kind, UInt64)] = [(.noticed, 4_000), (.answered, 4_000)]
+        let begun: [(RouteChange.Kind, UInt64)] = [(.detected, 4_000), (.dnsChanged, 4_000)]
         let late = self.readings(begun + [(.redirected, 21_000)], failing: 1_000..<20_000)
         #expect(late[0] == .unknown("the fault ended before clients failed over"))
         let vain = self.readings(begun + [(.redirected, 5_000)], failing: 1_000..<20_000)

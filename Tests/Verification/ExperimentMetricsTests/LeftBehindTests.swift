@@ -4,7 +4,7 @@ import Testing
 
 @Suite("Writes that stay in a table that clients have left") struct LeftBehindTests {
     /// Writes to one item, one after another: `TABLE KIND NAME`, for an update also what it found.
-    private func measures(_ writes: [String], held: Set<String>?) throws -> Measures {
+    private func measures(_ writes: [String], held: Set<String>?) throws -> RunMeasurements {
         var history = History(header: HistoryHeader(host: .gateway, regions: ["us-east-1"]))
         for (place, line) in writes.enumerated() {
             let words = line.split(separator: " ").map(String.init)
@@ -12,16 +12,16 @@ import Testing
             let key = history.names.key("k", table: words[0])
             let write = history.names.write(words[2])
             let kind = try #require(OperationKind(rawValue: words[1]))
-            let stamp = HistoryStamp(time, 0)
-            let found: Observed = words.count > 3 ? .write(history.names.write(words[3])) : .unknown
-            let applied = Application(
+            let timestamp = HistoryTimestamp(time, 0)
+            let found: ObservedValue = words.count > 3 ? .write(history.names.write(words[3])) : .unknown
+            let applied = ApplyEvent(
                 node: history.names.node("n"),
                 region: 0,
                 partition: words[0] == "old" ? 1 : 2,
                 sequence: id,
                 key: key,
                 write: .write(write),
-                stamp: stamp,
+                timestamp: timestamp,
                 decision: .applied,
                 time: time + 1
             )
@@ -39,13 +39,13 @@ import Testing
                 )
             )
             history.append(.apply(applied))
-            history.append(.ok(Completion(id: id, previous: found, stamp: stamp, time: time + 2)))
+            history.append(.ok(Completion(id: id, previous: found, timestamp: timestamp, time: time + 2)))
         }
         var log = RunLog(host: .gateway)
         for event in history.events { try log.add(event, history.names) }
-        var findings = Findings()
-        findings.move = Findings.Move(to: "new", from: ["old"], held: held)
-        return Measures(log, history.names, findings: findings)
+        var findings = TableStepResults()
+        findings.tableSwitch = TableStepResults.TableSwitch(to: "new", from: ["old"], held: held)
+        return RunMeasurements(log, history.names, findings: findings)
     }
 
     private static let cases: [(writes: [String], held: String?, lost: [String])] = [
@@ -68,12 +68,12 @@ import Testing
     func lost(number: Int) throws {
         let (writes, held, lost) = Self.cases[number]
         let measures = try self.measures(writes, held: held.map { [$0] } ?? [])
-        #expect(measures.fates().map(\.write) == lost, "\(writes)")
-        #expect(measures.reading(of: Subject(.lost)) == .known(UInt64(lost.count)))
+        #expect(measures.affectedWrites().map(\.write) == lost, "\(writes)")
+        #expect(measures.reading(of: MetricSelector(.lost)) == .known(UInt64(lost.count)))
     }
 
     @Test("are not known without names, or before the table has been read") func unknown() throws {
-        let none = Expectation("lost = 0", Subject(.lost), .equal, 0)
+        let none = Expectation("lost = 0", MetricSelector(.lost), .equal, 0)
         for measures in [
             try self.measures(["old put operation-1"], held: []),
             try self.measures(["old put a"], held: nil),

@@ -5,7 +5,7 @@ import Testing
 /// Two regions that write during a partition, which heals in ``Partition/causes()``.
 private struct Partition {
     private(set) var record = Record()
-    private var pending: [(name: String, key: String, stamp: HistoryStamp)] = []
+    private var pending: [(name: String, key: String, timestamp: HistoryTimestamp)] = []
     private var now: UInt64 = 10
 
     @discardableResult
@@ -16,10 +16,10 @@ private struct Partition {
         condition: String? = nil,
         effect: UpdateEffect? = nil,
         digest: UInt64? = nil
-    ) -> HistoryStamp {
+    ) -> HistoryTimestamp {
         self.now += 10
         let (name, place) = ("w\(self.now)", self.record.history.events.count)
-        let stamp = self.record.ask(
+        let timestamp = self.record.ask(
             name,
             key: key,
             in: region,
@@ -35,9 +35,9 @@ private struct Partition {
             invocation.request = request
             self.record.history.events[place] = .invoke(invocation)
         }
-        self.record.apply(name, stamp, key: key, in: region, at: self.now + 1)
-        self.pending.append((name, key, stamp))
-        return stamp
+        self.record.apply(name, timestamp, key: key, in: region, at: self.now + 1)
+        self.pending.append((name, key, timestamp))
+        return timestamp
     }
 
     mutating func read(_ key: String, in region: RegionRank) {
@@ -46,16 +46,16 @@ private struct Partition {
     }
 
     mutating func heal() {
-        for (name, key, stamp) in self.pending {
+        for (name, key, timestamp) in self.pending {
             self.now += 10
-            self.record.apply(name, stamp, key: key, in: 1 - stamp.region, at: self.now)
+            self.record.apply(name, timestamp, key: key, in: 1 - timestamp.region, at: self.now)
         }
         self.pending = []
     }
 
     mutating func causes() throws -> [String] {
         self.heal()
-        return try self.record.measures().causes().map { "\($0.reason.kind.severity) \($0.text)" }
+        return try self.record.measures().lossCauses().map { "\($0.reason.kind.severity) \($0.text)" }
     }
 }
 
@@ -77,7 +77,7 @@ private struct Partition {
         (["größe", "grün"], "*"),
     ])
     func keysHaveAPattern(keys: [String], pattern: String) {
-        #expect(KeyShape.pattern(of: keys) == pattern)
+        #expect(KeyPatternInference.pattern(of: keys) == pattern)
     }
 
     @Test func lossesAreGroupedWithTheMostSeriousFirst() throws {
@@ -152,15 +152,15 @@ private struct Partition {
 
     @Test func aHistoryWithoutRequestsNamesNoOperation() throws {
         var record = Record()
-        let stamps = [
+        let timestamps = [
             record.ask("a", in: 0, at: 10, isUpdate: true), record.ask("b", in: 1, at: 20),
         ]
         for region: RegionRank in [0, 1] {
             let name = region == 0 ? "a" : "b"
-            record.apply(name, stamps[Int(region)], in: region, at: 11 + 10 * UInt64(region))
-            record.apply(name, stamps[Int(region)], in: 1 - region, at: 50)
+            record.apply(name, timestamps[Int(region)], in: region, at: 11 + 10 * UInt64(region))
+            record.apply(name, timestamps[Int(region)], in: 1 - region, at: 50)
         }
-        #expect(try record.measures().causes().map(\.text) == ["k: lost 1 update"])
+        #expect(try record.measures().lossCauses().map(\.text) == ["k: lost 1 update"])
     }
 
     @Test func onlyRecordedLedgerEntriesAreExplained() throws {
@@ -172,7 +172,7 @@ private struct Partition {
         let history = partition.record.history
         var log = RunLog(host: .gateway)
         for event in history.events { try log.add(event, history.names) }
-        let entries = [("c2", loser), ("c1", HistoryStamp(1, 0))].map { conflict in
+        let entries = [("c2", loser), ("c1", HistoryTimestamp(1, 0))].map { conflict in
             var entry = Loss(table: "t", key: "a|b", .write)
             entry.conflict = conflict
             return entry

@@ -11,7 +11,7 @@ import Testing
     private func measures(
         during: (UInt64) -> Response,
         next: (UInt64, Response) -> UInt64
-    ) throws -> Measures {
+    ) throws -> RunMeasurements {
         var record = Record()
         record.fault("endpoint us-east-1", from: 2_000, until: 12_000)
         var time: UInt64 = 0
@@ -23,9 +23,9 @@ import Testing
         return try record.measures()
     }
 
-    private func value(_ figure: Figure, _ measures: Measures) throws -> Double {
-        let value = Double(try #require(measures.reading(of: Subject(figure)).value))
-        return value / (figure == .availability ? 1e6 : 1e9)
+    private func value(_ metric: ExperimentMetric, _ measures: RunMeasurements) throws -> Double {
+        let value = Double(try #require(measures.reading(of: MetricSelector(metric)).value))
+        return value / (metric == .availability ? 1e6 : 1e9)
     }
 
     @Test("a hung request weighs as long as it hangs", arguments: [8, 98, 498] as [UInt64])
@@ -56,7 +56,7 @@ import Testing
             next: { $0 + (isOpen ? 10 : $1.length + 8) }
         )
         for (percentile, length) in [(450, 2), (550, 500)] as [(Int, UInt64)] {
-            let reading = measures.reading(of: Subject(.latency, percentile: percentile))
+            let reading = measures.reading(of: MetricSelector(.latency, percentile: percentile))
             #expect(reading == .known(Record.ms(length)))
         }
         #expect(try self.value(.availability, measures) == 1)
@@ -81,7 +81,7 @@ import Testing
             record.ask(at: start + 100, error: "InternalServerError")
         }
         record.ask(at: 61_000)
-        #expect(try record.measures().reading(of: Subject(.unavailable)) == .known(Record.ms(200)))
+        #expect(try record.measures().reading(of: MetricSelector(.unavailable)) == .known(Record.ms(200)))
     }
 
     @Test("some errors are degraded time at any request rate", arguments: [2, 25] as [UInt64])
@@ -106,8 +106,8 @@ import Testing
             record.ask(isWrite ? "w\(time)" : nil, at: time, error: fails ? "Unavailable" : nil)
         }
         let measures = try record.measures()
-        #expect(measures.reading(of: Subject(.errorWindow)) == .known(Record.ms(8_100)))
-        let limit = Expectation("rto < 8s", Subject(.rto), .below, Record.ms(8_000))
-        #expect(limit.result(of: measures.reading(of: limit.subject)) == .broken)
+        #expect(measures.reading(of: MetricSelector(.errorWindow)) == .known(Record.ms(8_100)))
+        let limit = Expectation("rto < 8s", MetricSelector(.rto), .below, Record.ms(8_000))
+        #expect(limit.result(of: measures.reading(of: limit.subject)) == .failed)
     }
 }

@@ -3,7 +3,7 @@ import History
 import Testing
 
 @Suite("Phases of a run") struct PhaseTests {
-    /// Adds a write that the other region discards at `metAt`, because of a later one of its own.
+    /// Adds a write that the other region discards at `detectedAt`, because of a later one of its own.
     private func lose(
         _ key: String,
         in region: RegionRank,
@@ -67,8 +67,8 @@ import Testing
         record.ask("b", at: 2_000, after: 900)
         record.ask("c", in: 1, at: 3_000, after: 30, isUpdate: true)
         let measures = try record.measures()
-        #expect(measures.usualLatency(ofReads: false, in: 0) == .known(Record.ms(2)))
-        #expect(measures.usualLatency(ofReads: false, in: 1) == .known(Record.ms(30)))
+        #expect(measures.baselineLatency(ofReads: false, in: 0) == .known(Record.ms(2)))
+        #expect(measures.baselineLatency(ofReads: false, in: 1) == .known(Record.ms(30)))
     }
 
     @Test("a Scan is not a Query")
@@ -76,9 +76,9 @@ import Testing
         var record = Record()
         let (table, order) = (record.history.names.table("t"), record.history.names.text("S"))
         var request = PageRequest(id: 1, client: 1, region: 0, table: table, order: order, time: 0)
-        record.history.append(.ask(request))
+        record.history.append(.pageRequest(request))
         (request.id, request.time, request.prefix) = (2, 1, order)
-        record.history.append(.ask(request))
+        record.history.append(.pageRequest(request))
         #expect(try record.measures().attempts.map(\.kind.name) == ["Scan", "Query"])
     }
 }

@@ -21,9 +21,9 @@ struct Record {
         at start: UInt64,
         after span: UInt64? = 2,
         error: String? = nil,
-        isStamped: Bool = true,
+        isTimestamped: Bool = true,
         isUpdate: Bool = false
-    ) -> HistoryStamp {
+    ) -> HistoryTimestamp {
         self.lastID += 1
         let name = write.map { self.history.names.write($0) }
         self.history.append(
@@ -39,29 +39,29 @@ struct Record {
                 )
             )
         )
-        let stamp = HistoryStamp(start, region)
-        guard let span else { return stamp }
+        let timestamp = HistoryTimestamp(start, region)
+        guard let span else { return timestamp }
         let end = Self.ms(start + span)
         if let error {
             let text = self.history.names.text(error)
-            self.history.append(.fail(Refusal(id: self.lastID, error: text, time: end)))
+            self.history.append(.fail(FailedOperation(id: self.lastID, error: text, time: end)))
         } else {
             self.history.append(
                 .ok(
                     Completion(
                         id: self.lastID,
-                        stamp: isStamped && write != nil ? stamp : nil,
+                        timestamp: isTimestamped && write != nil ? timestamp : nil,
                         time: end
                     )
                 )
             )
         }
-        return stamp
+        return timestamp
     }
 
     mutating func apply(
         _ write: String,
-        _ stamp: HistoryStamp,
+        _ timestamp: HistoryTimestamp,
         key: String = "k",
         in region: RegionRank,
         at time: UInt64,
@@ -70,14 +70,14 @@ struct Record {
         self.sequence += 1
         self.history.append(
             .apply(
-                Application(
+                ApplyEvent(
                     node: self.history.names.node("n\(region)"),
                     region: region,
                     partition: UInt64(region),
                     sequence: self.sequence,
                     key: self.history.names.key(key, table: "t"),
                     write: .write(self.history.names.write(write)),
-                    stamp: stamp,
+                    timestamp: timestamp,
                     decision: decision,
                     time: Self.ms(time)
                 )
@@ -92,17 +92,17 @@ struct Record {
         at start: UInt64,
         after span: UInt64?
     ) {
-        let stamp = self.ask(write, key: write, in: region, at: start)
-        self.apply(write, stamp, key: write, in: region, at: start + 1)
+        let timestamp = self.ask(write, key: write, in: region, at: start)
+        self.apply(write, timestamp, key: write, in: region, at: start + 1)
         guard let span else { return }
-        self.apply(write, stamp, key: write, in: 1 - region, at: start + 2 + span)
+        self.apply(write, timestamp, key: write, in: 1 - region, at: start + 2 + span)
     }
 
     mutating func fault(_ text: String, from: UInt64, until: UInt64?) {
         let name = self.history.names.text("f1: \(text)")
-        self.history.append(.fault(Remark(name, time: Self.ms(from))))
+        self.history.append(.fault(HistoryNote(name, time: Self.ms(from))))
         guard let until else { return }
-        self.history.append(.heal(Remark(name, time: Self.ms(until))))
+        self.history.append(.heal(HistoryNote(name, time: Self.ms(until))))
     }
 
     /// A strongly consistent read that takes 2 ms, and shows a write or no item.
@@ -117,15 +117,15 @@ struct Record {
             time: Self.ms(start)
         )
         read.isConsistent = true
-        let seen = write.map { Observed.write(self.history.names.write($0)) } ?? .nothing
+        let seen = write.map { ObservedValue.write(self.history.names.write($0)) } ?? .nothing
         self.history.append(.invoke(read))
         self.history.append(.ok(Completion(id: self.lastID, write: seen, time: Self.ms(start + 2))))
     }
 
     /// A function takes the version of the key that has the stamp.
-    mutating func deliver(_ stamp: HistoryStamp, in region: RegionRank, at time: UInt64) {
-        let delivery = Delivery(
-            of: stamp,
+    mutating func deliver(_ timestamp: HistoryTimestamp, in region: RegionRank, at time: UInt64) {
+        let delivery = TriggerDeliveryEvent(
+            of: timestamp,
             key: self.history.names.key("k", table: "t"),
             node: self.history.names.node("n\(region)"),
             region: region,
@@ -136,19 +136,19 @@ struct Record {
 
     /// A request for the key to a cache, which takes 2 ms.
     mutating func visit(
-        _ kind: CacheLog.Visit.Kind,
+        _ kind: CacheLog.Access.Kind,
         _ write: String?,
         in region: RegionRank,
         at start: UInt64
     ) {
         let span = Span(Self.ms(start), Self.ms(start + 2))
-        self.caches.visits.append(CacheLog.Visit(kind, span, in: region, item: "k", write: write))
+        self.caches.accesses.append(CacheLog.Access(kind, span, in: region, item: "k", write: write))
     }
 
-    func measures(undelivered: String? = nil, since: UInt64 = 0) throws -> Measures {
+    func measures(undelivered: String? = nil, since: UInt64 = 0) throws -> RunMeasurements {
         var log = RunLog(host: .gateway)
         for event in self.history.events { try log.add(event, self.history.names) }
-        return Measures(
+        return RunMeasurements(
             log,
             self.history.names,
             undelivered: undelivered,

@@ -3,7 +3,7 @@ import History
 import Testing
 
 @Suite("RPO and RTO") struct RecoveryTests {
-    private let rto = Subject(.rto)
+    private let rto = MetricSelector(.rto)
 
     /// Ten requests a second to us-east-1 for 10 s, which fail in the given ranges.
     private func traffic(failing ranges: Range<UInt64>...) -> Record {
@@ -21,10 +21,10 @@ import Testing
         record.fault("region-down us-east-1 errors", from: 1_000, until: 8_000)
         let measures = try record.measures()
         #expect(measures.reading(of: self.rto) == .known(Record.ms(3_100)))
-        #expect(measures.reading(of: Subject(.errorWindow)) == .known(Record.ms(3_000)))
-        #expect(measures.reading(of: Subject(.unavailable)) == .known(Record.ms(4_000)))
+        #expect(measures.reading(of: MetricSelector(.errorWindow)) == .known(Record.ms(3_000)))
+        #expect(measures.reading(of: MetricSelector(.unavailable)) == .known(Record.ms(4_000)))
         let limit = Expectation("rto < 2s", self.rto, .below, Record.ms(2_000))
-        #expect(measures.breach(of: limit) == Record.ms(6_902))
+        #expect(measures.firstBreach(of: limit) == Record.ms(6_902))
     }
 
     @Test("rto needs a fault, and ignores interruptions before it")
@@ -44,9 +44,9 @@ import Testing
         record.ask(in: 1, at: 10_000)
         let measures = try record.measures()
         #expect(measures.reading(of: self.rto) == .known(Record.ms(2_002)))
-        let failed = measures.reading(of: Subject(.rto, region: "us-east-1"))
+        let failed = measures.reading(of: MetricSelector(.rto, region: "us-east-1"))
         #expect(limit.result(of: failed).word == "undecided")
-        #expect(measures.reading(of: Subject(.rto, region: "eu-west-1")) == .known(0))
+        #expect(measures.reading(of: MetricSelector(.rto, region: "eu-west-1")) == .known(0))
     }
 
     @Test(
@@ -57,7 +57,7 @@ import Testing
         var record = Record()
         let table = record.history.names.table("t")
         for (region, origin) in [(0, nil), (1, 0)] as [(RegionRank, RegionRank?)] {
-            let birth = TableBirth(table, in: region, from: origin, isStrong: isStrong, time: 0)
+            let birth = TableCreationEvent(table, in: region, from: origin, isStrong: isStrong, time: 0)
             record.history.append(.table(birth))
         }
         record.write("oldest", in: 0, at: 298, after: 5_000)
@@ -66,8 +66,8 @@ import Testing
         record.fault("region-down us-east-1 dead", from: 1_000, until: 5_000)
         record.ask(at: 1_500, error: "InternalServerError")
         let measures = try record.measures()
-        #expect(measures.reading(of: Subject(.rpo)) == .known(isStrong ? 0 : Record.ms(700)))
-        #expect(measures.reading(of: Subject(.rpo, unit: .count)) == .known(isStrong ? 0 : 2))
-        #expect(measures.reading(of: Subject(.late)) == .known(Record.ms(700)))
+        #expect(measures.reading(of: MetricSelector(.rpo)) == .known(isStrong ? 0 : Record.ms(700)))
+        #expect(measures.reading(of: MetricSelector(.rpo, unit: .count)) == .known(isStrong ? 0 : 2))
+        #expect(measures.reading(of: MetricSelector(.late)) == .known(Record.ms(700)))
     }
 }

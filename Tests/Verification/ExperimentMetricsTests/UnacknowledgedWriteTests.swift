@@ -6,11 +6,11 @@ import Testing
     @Test("count neither as lost nor toward RPO", arguments: [false, true])
     func notCounted(hasLeft: Bool) throws {
         var record = Record()
-        let stamp = record.ask("a", at: 10, after: nil)
+        let timestamp = record.ask("a", at: 10, after: nil)
         let id = record.lastID
-        if hasLeft { record.history.append(.left(Departure(id: id, time: Record.ms(11)))) }
-        record.apply("a", stamp, in: 0, at: 12)
-        record.history.append(.ok(Completion(id: id, stamp: stamp, time: Record.ms(13))))
+        if hasLeft { record.history.append(.abandoned(AbandonedOperation(id: id, time: Record.ms(11)))) }
+        record.apply("a", timestamp, in: 0, at: 12)
+        record.history.append(.ok(Completion(id: id, timestamp: timestamp, time: Record.ms(13))))
         record.fault("region-down us-east-1 cut", from: 15, until: 50)
         record.ask(at: 16, error: "ServiceUnavailableException")
         let winner = record.ask("z", in: 1, at: 20)
@@ -18,7 +18,7 @@ import Testing
         record.apply("z", winner, in: 0, at: 60)
         let measures = try record.measures()
         let expected: UInt64 = hasLeft ? 0 : 1
-        #expect(measures.reading(of: Subject(.lost)) == .known(expected))
-        #expect(measures.reading(of: Subject(.late, unit: .count)) == .known(expected))
+        #expect(measures.reading(of: MetricSelector(.lost)) == .known(expected))
+        #expect(measures.reading(of: MetricSelector(.late, unit: .count)) == .known(expected))
     }
 }

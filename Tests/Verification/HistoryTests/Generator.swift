@@ -45,8 +45,8 @@ struct HistoryGenerator {
         return numbers[self.chance.below(numbers.count)]
     }
 
-    private mutating func stamp() -> HistoryStamp {
-        HistoryStamp(self.number(), RegionRank(self.chance.below(3)))
+    private mutating func timestamp() -> HistoryTimestamp {
+        HistoryTimestamp(self.number(), RegionRank(self.chance.below(3)))
     }
 
     private mutating func write() -> WriteName { self.history.names.write(self.chance.bytes()) }
@@ -55,7 +55,7 @@ struct HistoryGenerator {
         self.history.names.key(self.chance.bytes(), table: self.chance.bytes())
     }
 
-    private mutating func observed() -> Observed {
+    private mutating func observed() -> ObservedValue {
         switch self.chance.below(3) {
         case 0: .unknown
         case 1: .nothing
@@ -73,17 +73,17 @@ struct HistoryGenerator {
                     id: self.number(),
                     write: self.observed(),
                     previous: self.observed(),
-                    stamp: self.chance.oneIn(2) ? self.stamp() : nil,
+                    timestamp: self.chance.oneIn(2) ? self.timestamp() : nil,
                     time: time
                 )
             )
         case 2:
-            let error = self.history.names.text(Refusal.conditionFailed)
+            let error = self.history.names.text(FailedOperation.conditionFailed)
             let seen = self.observed()
-            return .fail(Refusal(id: self.number(), error: error, previous: seen, time: time))
+            return .fail(FailedOperation(id: self.number(), error: error, previous: seen, time: time))
         case 3:
             let error = self.history.names.text("time\tout")
-            return .info(Doubt(id: self.number(), error: error, time: time))
+            return .info(IndeterminateOperation(id: self.number(), error: error, time: time))
         case 4: return .apply(self.application())
         case 5:
             return .final(
@@ -92,7 +92,7 @@ struct HistoryGenerator {
                     region: 2,
                     key: self.key(),
                     write: self.observed(),
-                    stamp: self.chance.oneIn(2) ? self.stamp() : nil,
+                    timestamp: self.chance.oneIn(2) ? self.timestamp() : nil,
                     isDelete: self.chance.oneIn(2)
                 )
             )
@@ -101,16 +101,16 @@ struct HistoryGenerator {
             let table = self.history.names.table("t")
             let origin = self.chance.oneIn(2) ? RegionRank(2) : nil
             return .table(
-                TableBirth(table, in: 1, from: origin, isLoaded: origin == nil, time: time)
+                TableCreationEvent(table, in: 1, from: origin, isLoaded: origin == nil, time: time)
             )
-        case 9: return .ask(self.pageRequest())
+        case 9: return .pageRequest(self.pageRequest())
         case 10:
             return .row(
                 PageRow(
                     id: self.number(),
                     key: self.key(),
                     write: self.observed(),
-                    place: self.chance.oneIn(2) ? self.history.names.text("p|7") : nil
+                    indexKey: self.chance.oneIn(2) ? self.history.names.text("p|7") : nil
                 )
             )
         case 11:
@@ -118,21 +118,21 @@ struct HistoryGenerator {
             let last = self.chance.oneIn(2) ? self.history.names.text("p|7") : nil
             return .page(PageEnd(id: self.number(), last: last, time: time))
         default:
-            let remark = Remark(
+            let logEvent = HistoryNote(
                 self.history.names.text("cut"),
                 time: self.chance.oneIn(2) ? time : nil
             )
             switch self.chance.below(3) {
-            case 0: return .fault(remark)
-            case 1: return .heal(remark)
-            default: return .note(remark)
+            case 0: return .fault(logEvent)
+            case 1: return .heal(logEvent)
+            default: return .note(logEvent)
             }
         }
     }
 
-    private mutating func delivery(at time: HistoryTime) -> Delivery {
-        Delivery(
-            of: self.stamp(),
+    private mutating func delivery(at time: HistoryTime) -> TriggerDeliveryEvent {
+        TriggerDeliveryEvent(
+            of: self.timestamp(),
             key: self.key(),
             node: self.history.names.node("a"),
             region: 1,
@@ -183,12 +183,12 @@ struct HistoryGenerator {
         request.isBackward = self.chance.oneIn(2)
         request.isConsistent = self.chance.oneIn(2)
         if self.chance.oneIn(2) { request.limit = self.number() }
-        if self.chance.oneIn(2) { request.segment = ScanPart(self.number(), of: self.number()) }
+        if self.chance.oneIn(2) { request.segment = HistoryScanSegment(self.number(), of: self.number()) }
         return request
     }
 
-    private mutating func application() -> Application {
-        Application(
+    private mutating func application() -> ApplyEvent {
+        ApplyEvent(
             node: self.history.names.node("us-east-1-\(self.chance.below(3))"),
             region: RegionRank(self.chance.below(3)),
             partition: self.number(),
@@ -196,9 +196,9 @@ struct HistoryGenerator {
             key: self.key(),
             write: self.observed(),
             isDelete: self.chance.oneIn(2),
-            stamp: self.stamp(),
+            timestamp: self.timestamp(),
             decision: ApplyDecision.allCases[self.chance.below(3)],
-            against: self.chance.oneIn(2) ? self.stamp() : nil,
+            against: self.chance.oneIn(2) ? self.timestamp() : nil,
             time: self.chance.oneIn(2) ? self.number() : nil
         )
     }

@@ -56,21 +56,21 @@ private func events(_ lines: String) throws -> [HistoryEvent] {
                         id: 12,
                         write: .write(write),
                         previous: .nothing,
-                        stamp: HistoryStamp(17, 1),
+                        timestamp: HistoryTimestamp(17, 1),
                         time: 6
                     )
                 ),
                 .apply(
-                    Application(
+                    ApplyEvent(
                         node: names.node("a"),
                         region: 1,
                         partition: 3,
                         sequence: 17,
                         key: key,
                         write: .nothing,
-                        stamp: HistoryStamp(17, 0),
+                        timestamp: HistoryTimestamp(17, 0),
                         decision: .older,
-                        against: HistoryStamp(18, 1)
+                        against: HistoryTimestamp(18, 1)
                     )
                 ),
             ]
@@ -102,7 +102,7 @@ private func events(_ lines: String) throws -> [HistoryEvent] {
             Issue.record("not two successes")
             return
         }
-        #expect(first.write == .unknown && first.previous == .unknown && first.stamp == nil)
+        #expect(first.write == .unknown && first.previous == .unknown && first.timestamp == nil)
         #expect(second.write == .nothing && second.previous.name != nil)
     }
 
@@ -128,13 +128,13 @@ private func events(_ lines: String) throws -> [HistoryEvent] {
         )
     }
 
-    @Test("an error names its line and what was expected", arguments: refusals)
-    func refusal(lines: String, expected: String) throws {
+    @Test("an error names its line and what was expected", arguments: rejections)
+    func rejection(lines: String, expected: String) throws {
         let message = try #require(problem(lines))
         #expect(message == expected)
     }
 
-    static let refusals: [(String, String)] = [
+    static let rejections: [(String, String)] = [
         ("", "line 1: expected the header of a history, found no line"),
         ("\n\n{}", #"line 3: "type" is missing"#),
         (

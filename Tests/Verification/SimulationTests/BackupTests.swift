@@ -3,7 +3,7 @@ import Simulation
 import Testing
 
 @Suite("Tables are archived and restored while everything breaks") struct BackupTests {
-    private func given(_ tables: Swarm.Tables, _ requests: Swarm.Requests) -> Swarm.Given {
+    private func given(_ tables: ScenarioGenerator.Tables, _ requests: ScenarioGenerator.Requests) -> ScenarioGenerator.Overrides {
         var given = SeedRuns.given(8, tables: tables, requests: requests)
         given.archives = true
         return given
@@ -12,13 +12,13 @@ import Testing
     @Test(
         "no seed finds anything wrong",
         arguments: zip(
-            [.full, .plain] as [Swarm.Tables],
-            [.wide, .transactions] as [Swarm.Requests]
+            [.full, .plain] as [ScenarioGenerator.Tables],
+            [.wide, .transactions] as [ScenarioGenerator.Requests]
         )
     )
-    func seeds(tables: Swarm.Tables, requests: Swarm.Requests) {
+    func seeds(tables: ScenarioGenerator.Tables, requests: ScenarioGenerator.Requests) {
         let reports = (1...2).map { SeedRuns.expectNothingWrong($0, self.given(tables, requests)) }
-        #expect(reports.contains { $0.moments > 10 })
+        #expect(reports.contains { $0.restoreTimesChecked > 10 })
     }
 
     @Test("every region restores all writes of an MRSC table that were acknowledged by then")
@@ -27,7 +27,7 @@ import Testing
         given.isStrong = true
         given.rate = 20
         let reports = (1...2).map { SeedRuns.expectNothingWrong($0, given) }
-        #expect(reports.contains { $0.moments > 10 })
+        #expect(reports.contains { $0.restoreTimesChecked > 10 })
     }
 
     @Test("a size counts the transaction that has replaced another region's later version")
@@ -41,7 +41,7 @@ import Testing
         var given = SeedRuns.given(3, tables: .plain, requests: .single)
         given.plan = ClusterPlan(name: "two", regions: ["one", "other"], nodesPerRegion: 3)
         given.faults = .none
-        var scenario = Swarm.scenario(seed: 1, given)
+        var scenario = ScenarioGenerator.scenario(seed: 1, given)
         scenario.backups = BackupPlan(
             continuousIn: [0],
             restores: [0, .seconds(1)].map { .init(at: .seconds(2), region: 0, to: $0, into: 1) }

@@ -22,19 +22,19 @@ import Testing
     @Test("it is drawn last, in a share of the seeds: all else of a seed stays")
     func drawnLast() {
         let plain = SeedRuns.given(20, tables: .plain)
-        var plans: [ChurnPlan] = []
+        var plans: [TableChurnPlan] = []
         for seed in 1...100 as ClosedRange<UInt64> {
-            var scenario = Swarm.scenario(seed: seed, SeedRuns.given(20, tables: .churn))
+            var scenario = ScenarioGenerator.scenario(seed: seed, SeedRuns.given(20, tables: .churn))
             #expect(scenario.churn != nil, "seed \(seed)")
             scenario.churn = nil
-            #expect(scenario == Swarm.scenario(seed: seed, plain), "seed \(seed)")
-            if let plan = Swarm.scenario(seed: seed, SeedRuns.given(20)).churn {
+            #expect(scenario == ScenarioGenerator.scenario(seed: seed, plain), "seed \(seed)")
+            if let plan = ScenarioGenerator.scenario(seed: seed, SeedRuns.given(20)).churn {
                 plans.append(plan)
             }
         }
         #expect((15...35).contains(plans.count))
-        for manner in ChurnPlan.Manner.allCases {
-            #expect(plans.contains { $0.manner == manner }, "\(manner)")
+        for manner in TableChurnPlan.Strategy.allCases {
+            #expect(plans.contains { $0.strategy == manner }, "\(manner)")
         }
     }
 

@@ -4,7 +4,7 @@ import Testing
 
 @Suite("A permission that comes back in time costs nothing, whatever else breaks")
 struct DenialTests {
-    private func given(isStrong: Bool) -> Swarm.Given {
+    private func given(isStrong: Bool) -> ScenarioGenerator.Overrides {
         var given = SeedRuns.given(5, tables: .plain, requests: .single)
         let regions = Array(ClusterPlan.regionNames.prefix(3))
         given.plan = ClusterPlan(name: "3x1", regions: regions, nodesPerRegion: 1)
@@ -14,9 +14,9 @@ struct DenialTests {
 
     @Test("no seed finds anything wrong", arguments: [false, true]) func seeds(isStrong: Bool) {
         var given = self.given(isStrong: isStrong)
-        let without = Swarm.scenario(seed: 3, given)
+        let without = ScenarioGenerator.scenario(seed: 3, given)
         given.denies = true
-        var scenario = Swarm.scenario(seed: 3, given)
+        var scenario = ScenarioGenerator.scenario(seed: 3, given)
         #expect(scenario.faults.count > without.faults.count)
         scenario.faults = Array(scenario.faults.prefix(without.faults.count))
         #expect(scenario == without, "the rest of a seed stays")
@@ -26,9 +26,9 @@ struct DenialTests {
     }
 
     @Test("regions that leave for another reason spare a run none of its checks") func dissolved() {
-        var scenario = Swarm.scenario(seed: 1, self.given(isStrong: true))
+        var scenario = ScenarioGenerator.scenario(seed: 1, self.given(isStrong: true))
         scenario.strong?.dissolvesAt = .seconds(2)
-        scenario.faults = Fault.denial(of: 0, among: 0..<3).map {
+        scenario.faults = Fault.replicationDenial(of: 0, among: 0..<3).map {
             PlannedFault(at: 0, lasts: .seconds(1), fault: $0)
         }
         let report = Simulator.run(scenario, SimulationOptions())

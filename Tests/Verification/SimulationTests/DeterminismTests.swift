@@ -9,13 +9,13 @@ import Testing
     static let seeds: [UInt64] = [1, 3, 4, 7, 10, 16, 24]
 
     static func scenario(_ seed: UInt64) -> Scenario {
-        var given = Swarm.Given()
+        var given = ScenarioGenerator.Overrides()
         given.duration = .seconds(6)
-        return Swarm.scenario(seed: seed, given)
+        return ScenarioGenerator.scenario(seed: seed, given)
     }
 
     /// Runs a seed and keeps the hash at every event.
-    static func recorded(_ seed: UInt64) -> (report: Report, lines: [TraceLine]) {
+    static func recorded(_ seed: UInt64) -> (report: SimulationReport, lines: [TraceLine]) {
         let recorder = Recorder()
         var options = SimulationOptions()
         options.trace = recorder.sink
@@ -31,7 +31,7 @@ import Testing
             first.report.traceHash == second.report.traceHash,
             "seed \(seed): \(Self.divergence(first.lines, second.lines))"
         )
-        #expect(first.report.unseed == second.report.unseed)
+        #expect(first.report.randomFingerprint == second.report.randomFingerprint)
         #expect(first.lines.count == second.lines.count)
         #expect(first.report.failures.isEmpty, "seed \(seed): \(first.report.failures)")
     }

@@ -4,7 +4,7 @@ import Testing
 
 /// Faults that last longer and break less: disks lost in a row, silence, and clocks set right.
 @Suite("Disks in a row, silence, healed clocks") struct LateFaultTests {
-    static func given(_ kinds: [FaultKind]) -> Swarm.Given {
+    static func given(_ kinds: [FaultKind]) -> ScenarioGenerator.Overrides {
         var given = SeedRuns.given(10)
         given.faults = .kinds(kinds)
         return given
@@ -12,7 +12,7 @@ import Testing
 
     @Test(
         "nothing is wrong under each alone",
-        arguments: FaultKind.late,
+        arguments: FaultKind.drawnLast,
         1...3 as ClosedRange<UInt64>
     )
     func nothingWrong(kind: FaultKind, seed: UInt64) {
@@ -40,9 +40,9 @@ import Testing
     @Test("a share of the seeds has them")
     func swarmVaries() {
         let count = (1...100).count { seed in
-            let faults = Swarm.scenario(seed: UInt64(seed), SeedRuns.given(60)).faults
+            let faults = ScenarioGenerator.scenario(seed: UInt64(seed), SeedRuns.given(60)).faults
             // Where nodes come and go more of them are aimed at these.
-            return faults.contains { FaultKind.late.contains($0.fault.kind) }
+            return faults.contains { FaultKind.drawnLast.contains($0.fault.kind) }
                 && !faults.contains { $0.fault.kind == .nodes }
         }
         #expect((15...35).contains(count))

@@ -5,10 +5,10 @@ import Testing
 
 @Suite("Writes whose clients time out at a faulty endpoint") struct LateWriteTests {
     /// Counts the writes that timed out, and those of them that a replica applied.
-    private func count(under trouble: EndpointTrouble) throws -> (timedOut: Int, applied: Int) {
+    private func count(under problem: SimulatedEndpointFault) throws -> (timedOut: Int, applied: Int) {
         var given = SeedRuns.given(8, tables: .plain)
         given.faults = .none
-        let drawn = Swarm.scenario(seed: 1, given)
+        let drawn = ScenarioGenerator.scenario(seed: 1, given)
         var workload = WorkloadPlan(regions: [0])
         workload.mix = WorkloadPlan.Mix(put: 1, eventualGet: 0)
         var scenario = Scenario(
@@ -18,7 +18,7 @@ import Testing
             duration: .seconds(8)
         )
         scenario.faults = [
-            PlannedFault(at: .seconds(1), lasts: .seconds(4), fault: .endpoint(region: 0, trouble))
+            PlannedFault(at: .seconds(1), lasts: .seconds(4), fault: .endpoint(region: 0, problem))
         ]
         let report = Simulator.run(scenario, SimulationOptions())
         #expect(report.failures.isEmpty, "\(report.failures)")
@@ -37,9 +37,9 @@ import Testing
         return (timedOut.count, timedOut.intersection(applied).count)
     }
 
-    @Test("all execute", arguments: [EndpointTrouble.slow(.seconds(3)), .holding])
-    func executed(trouble: EndpointTrouble) throws {
-        let (timedOut, applied) = try self.count(under: trouble)
+    @Test("all execute", arguments: [SimulatedEndpointFault.slow(.seconds(3)), .holding])
+    func executed(problem: SimulatedEndpointFault) throws {
+        let (timedOut, applied) = try self.count(under: problem)
         #expect(timedOut > 0 && applied == timedOut)
     }
 

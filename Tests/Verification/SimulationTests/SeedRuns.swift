@@ -8,10 +8,10 @@ enum SeedRuns {
     /// What a seed is drawn with; the rest is left to the swarm.
     static func given(
         _ seconds: UInt64,
-        tables: Swarm.Tables = .swarm,
-        requests: Swarm.Requests = .swarm
-    ) -> Swarm.Given {
-        var given = Swarm.Given()
+        tables: ScenarioGenerator.Tables = .swarm,
+        requests: ScenarioGenerator.Requests = .swarm
+    ) -> ScenarioGenerator.Overrides {
+        var given = ScenarioGenerator.Overrides()
         given.duration = .seconds(seconds)
         given.tables = tables
         given.requests = requests
@@ -22,12 +22,12 @@ enum SeedRuns {
     @discardableResult
     static func expectNothingWrong(
         _ seed: UInt64,
-        _ given: Swarm.Given,
+        _ given: ScenarioGenerator.Overrides,
         at place: SourceLocation = #_sourceLocation
-    ) -> Report {
+    ) -> SimulationReport {
         var options = SimulationOptions()
         options.checksInvariants = true
-        let report = Simulator.run(Swarm.scenario(seed: seed, given), options)
+        let report = Simulator.run(ScenarioGenerator.scenario(seed: seed, given), options)
         #expect(
             report.failures.isEmpty,
             """
@@ -39,7 +39,7 @@ enum SeedRuns {
             \(given.isStrong ? " --strong" : "")\(given.denies ? " --denials" : "")\
             \(given.disassociates ? " --disassociations" : "")\
             \(given.isTargeted ? " --targeted" : "")\
-            \(given.situation.map { " --situation \($0.rawValue)" } ?? ""): \
+            \(given.stressPattern.map { " --situation \($0.rawValue)" } ?? ""): \
             \(report.failures)
             """,
             sourceLocation: place
@@ -48,8 +48,8 @@ enum SeedRuns {
     }
 
     /// A scenario that was written to a file and read again is the same.
-    static func expectSurvivesFile(_ seed: UInt64, _ given: Swarm.Given) throws {
-        let scenario = Swarm.scenario(seed: seed, given)
+    static func expectSurvivesFile(_ seed: UInt64, _ given: ScenarioGenerator.Overrides) throws {
+        let scenario = ScenarioGenerator.scenario(seed: seed, given)
         let bytes = Array(scenario.json.pretty().utf8)
         let read = try Scenario(json: try JSONValue(parsing: bytes))
         #expect(read == scenario, "seed \(seed)")

@@ -5,10 +5,10 @@ import Testing
 
 /// Coincidences that few seeds draw by themselves, and the mistakes that only they show.
 @Suite("Situations") struct SituationTests {
-    @Test("nothing is wrong", arguments: Situation.allCases)
-    func nothingWrong(situation: Situation) throws {
+    @Test("nothing is wrong", arguments: StressPattern.allCases)
+    func nothingWrong(situation: StressPattern) throws {
         var given = SeedRuns.given(5)
-        given.situation = situation
+        given.stressPattern = situation
         SeedRuns.expectNothingWrong(1, given)
         try SeedRuns.expectSurvivesFile(1, given)
     }
@@ -39,7 +39,7 @@ import Testing
 
     @Test("a region is asked whether it serves, also when its clients have no turn")
     func rareClients() {
-        var scenario = Swarm.scenario(seed: 1, SeedRuns.given(1))
+        var scenario = ScenarioGenerator.scenario(seed: 1, SeedRuns.given(1))
         scenario.workload.operationsMax = 1
         #expect(Simulator.run(scenario, SimulationOptions()).failures.map(\.text) == [])
     }

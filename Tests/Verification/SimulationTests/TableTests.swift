@@ -13,26 +13,26 @@ import Testing
     func drawnLast() {
         let plain = SeedRuns.given(20, tables: .plain)
         for seed in 1...50 as ClosedRange<UInt64> {
-            var full = Swarm.scenario(seed: seed, SeedRuns.given(20, tables: .full))
+            var full = ScenarioGenerator.scenario(seed: seed, SeedRuns.given(20, tables: .full))
             #expect(!full.workload.table.isPlain, "seed \(seed)")
             #expect(full.churn != nil, "seed \(seed)")
             full.workload.table = TablePlan()
             full.churn = nil
-            #expect(full == Swarm.scenario(seed: seed, plain), "seed \(seed)")
+            #expect(full == ScenarioGenerator.scenario(seed: seed, plain), "seed \(seed)")
         }
     }
 
     @Test("a share of the seeds has indexes, and some come and go")
     func swarmVaries() {
         let tables = (1...200).map {
-            Swarm.scenario(seed: $0, SeedRuns.given(20)).workload.table
+            ScenarioGenerator.scenario(seed: $0, SeedRuns.given(20)).workload.table
         }
         #expect((60...100).contains(tables.count { !$0.indexes.isEmpty }))
         #expect((30...70).contains(tables.count { $0.timeToLive != nil }))
         let indexes = tables.flatMap(\.indexes)
         for kind in IndexKind.allCases { #expect(indexes.contains { $0.kind == kind }) }
-        #expect(indexes.contains { $0.madeAt != nil && $0.droppedAt != nil })
-        #expect(indexes.allSatisfy { !$0.kind.isLocal || $0.madeAt == nil && $0.droppedAt == nil })
+        #expect(indexes.contains { $0.createdAt != nil && $0.droppedAt != nil })
+        #expect(indexes.allSatisfy { !$0.kind.isLocal || $0.createdAt == nil && $0.droppedAt == nil })
     }
 
     @Test("a table's plan survives its file", arguments: [1, 2, 3, 5, 8, 13] as [UInt64])

@@ -4,7 +4,7 @@ import Simulation
 import Testing
 
 @Suite("Request faults, pauses and early deliveries") struct TargetedFaultTests {
-    private static func given(nodes: Int) -> Swarm.Given {
+    private static func given(nodes: Int) -> ScenarioGenerator.Overrides {
         var given = SeedRuns.given(3, tables: .full, requests: .wide)
         let regions = Array(ClusterPlan.regionNames.prefix(2))
         given.plan = ClusterPlan(name: "2x\(nodes)", regions: regions, nodesPerRegion: nodes)
@@ -13,17 +13,17 @@ import Testing
     }
 
     /// One region of one node, in which only a fault can fail a request or make a read stale.
-    private func run(_ fault: RequestFault) -> Report {
+    private func run(_ fault: RequestFault) -> SimulationReport {
         let plan = ClusterPlan(name: "one", regions: ["us-east-1"], nodesPerRegion: 1)
         var workload = WorkloadPlan(regions: [0])
-        (workload.keys, workload.wayMax) = (3, 0)
+        (workload.keys, workload.latencyMax) = (3, 0)
         workload.mix = WorkloadPlan.Mix(put: 1, eventualGet: 1)
         var scenario = Scenario(seed: 1, plan: plan, workload: workload, duration: .seconds(1))
         scenario.faults = [
             PlannedFault(at: 0, lasts: .seconds(1), fault: .targeted(.request(fault)))
         ]
         let report = Simulator.run(scenario, SimulationOptions())
-        #expect(report.isGood, "\(report.failures) \(report.doubts)")
+        #expect(report.isGood, "\(report.failures) \(report.inconclusiveReasons)")
         return report
     }
 
@@ -31,9 +31,9 @@ import Testing
     func drawing() throws {
         var given = Self.given(nodes: 3)
         try SeedRuns.expectSurvivesFile(2, given)
-        var scenario = Swarm.scenario(seed: 2, given)
+        var scenario = ScenarioGenerator.scenario(seed: 2, given)
         given.isTargeted = false
-        let without = Swarm.scenario(seed: 2, given)
+        let without = ScenarioGenerator.scenario(seed: 2, given)
         #expect(scenario.faults.count > without.faults.count)
         scenario.faults = Array(scenario.faults.prefix(without.faults.count))
         #expect(scenario == without)
@@ -45,7 +45,7 @@ import Testing
             let given = Self.given(nodes: nodes)
             let report = SeedRuns.expectNothingWrong(seed, given)
             #expect(report.phase == "done")
-            let scenario = Swarm.scenario(seed: seed, given)
+            let scenario = ScenarioGenerator.scenario(seed: seed, given)
             effects.merge(report.effectsByName(in: scenario), uniquingKeysWith: +)
         }
         let names = [
@@ -61,14 +61,14 @@ import Testing
     func versionsInOneEntry(seed: UInt64) throws {
         var given = Self.given(nodes: 3)
         (given.tables, given.requests, given.rate) = (.swarm, .statements, 40)
-        let report = Simulator.run(Swarm.scenario(seed: seed, given), SimulationOptions())
-        #expect(report.isGood, "\(report.failures) \(report.doubts)")
-        var stamps: [[UInt64]: Set<HistoryStamp>] = [:]
+        let report = Simulator.run(ScenarioGenerator.scenario(seed: seed, given), SimulationOptions())
+        #expect(report.isGood, "\(report.failures) \(report.inconclusiveReasons)")
+        var timestamps: [[UInt64]: Set<HistoryTimestamp>] = [:]
         for case .apply(let record) in try #require(report.history).events {
             let place = [UInt64(record.region), record.partition, record.sequence]
-            stamps[place + [UInt64(record.key.number)], default: []].insert(record.stamp)
+            timestamps[place + [UInt64(record.key.number)], default: []].insert(record.timestamp)
         }
-        #expect(stamps.values.contains { $0.count > 1 })
+        #expect(timestamps.values.contains { $0.count > 1 })
     }
 
     @Test(
@@ -80,7 +80,7 @@ import Testing
         (fault.operations, fault.nth, fault.error) = (["PutItem"], 3, "500")
         let report = self.run(fault)
         let events = try #require(report.history).events
-        var (puts, served, applied) = ([Invocation](), Set<UInt64>(), Set<Observed>())
+        var (puts, served, applied) = ([Invocation](), Set<UInt64>(), Set<ObservedValue>())
         for event in events {
             switch event {
             case .invoke(let request) where request.operation == .put: puts.append(request)
@@ -99,7 +99,7 @@ import Testing
         var fault = RequestFault("stale-read")
         fault.times = 5
         let report = self.run(fault)
-        var (latest, reads) = ([KeyName: Observed](), [UInt64: KeyName]())
+        var (latest, reads) = ([KeyName: ObservedValue](), [UInt64: KeyName]())
         var staleCount = 0
         for event in try #require(report.history).events {
             switch event {

@@ -4,9 +4,9 @@ import Testing
 
 @Suite("Vector searches match a brute-force model under faults")
 struct VectorTests {
-    private var given: Swarm.Given {
+    private var given: ScenarioGenerator.Overrides {
         var given = SeedRuns.given(3, tables: .plain, requests: .single)
-        (given.hasVectors, given.reshapes, given.rate) = (true, true, 5)
+        (given.hasVectors, given.repartitions, given.rate) = (true, true, 5)
         return given
     }
 
@@ -22,9 +22,9 @@ struct VectorTests {
         var options = SimulationOptions()
         options.bug = .indexEntryLeft
         var given = self.given
-        (given.faults, given.reshapes) = (.none, false)
-        var scenario = Swarm.scenario(seed: 1, given)
-        scenario.patience = .seconds(8)
+        (given.faults, given.repartitions) = (.none, false)
+        var scenario = ScenarioGenerator.scenario(seed: 1, given)
+        scenario.livenessTimeout = .seconds(8)
         let failure = Simulator.run(scenario, options).failures.first
         #expect(failure?.source == .index && failure?.text.contains("vector index cosine") == true)
     }

@@ -13,9 +13,9 @@ import Testing
     @Test("queries that are never answered at rest are a fault")
     func neverAnswered() {
         let plan = ClusterPlan(name: "one", regions: ["us-east-1"], nodesPerRegion: 3)
-        var drawn = Swarm.scenario(seed: 1, SeedRuns.given(5, tables: .plain, requests: .wide))
+        var drawn = ScenarioGenerator.scenario(seed: 1, SeedRuns.given(5, tables: .plain, requests: .wide))
         drawn.workload.regions = [0]
-        drawn.workload.wayMax = 0
+        drawn.workload.latencyMax = 0
         var scenario = Scenario(
             seed: 1,
             plan: plan,
@@ -33,10 +33,10 @@ import Testing
     func drawnLast() {
         let single = SeedRuns.given(20, requests: .single)
         for seed in 1...50 as ClosedRange<UInt64> {
-            var wide = Swarm.scenario(seed: seed, SeedRuns.given(20, requests: .wide))
-            #expect(wide.workload.wide != WidePlan(), "seed \(seed)")
-            wide.workload.wide = WidePlan()
-            #expect(wide == Swarm.scenario(seed: seed, single), "seed \(seed)")
+            var wide = ScenarioGenerator.scenario(seed: seed, SeedRuns.given(20, requests: .wide))
+            #expect(wide.workload.multiItem != MultiItemPlan(), "seed \(seed)")
+            wide.workload.multiItem = MultiItemPlan()
+            #expect(wide == ScenarioGenerator.scenario(seed: seed, single), "seed \(seed)")
         }
     }
 

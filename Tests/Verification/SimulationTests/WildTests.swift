@@ -4,7 +4,7 @@ import Testing
 
 /// Seeds that draw every size, and faults that the others lack.
 @Suite("Wild seeds") struct WildTests {
-    static var given: Swarm.Given {
+    static var given: ScenarioGenerator.Overrides {
         var given = SeedRuns.given(5)
         given.isWild = true
         return given
@@ -23,7 +23,7 @@ import Testing
     }
 
     @Test("a node whose disk is always busy has its ticks, and elects leaders") func busyDisk() {
-        var scenario = Swarm.scenario(seed: 1, SeedRuns.given(3, tables: .plain, requests: .single))
+        var scenario = ScenarioGenerator.scenario(seed: 1, SeedRuns.given(3, tables: .plain, requests: .single))
         scenario.plan = ClusterPlan(name: "busy", regions: ["us-east-1"], nodesPerRegion: 1)
         scenario.plan.replicationFactor = 1
         scenario.plan.partitionsPerTable = 16
@@ -33,12 +33,12 @@ import Testing
         scenario.workload.rate = 1_000
         scenario.workload.clientsPerRegion = 1_000
         scenario.faults = [.init(at: .seconds(1), lasts: .seconds(1), fault: .crash(node: 0))]
-        scenario.patience = .seconds(3)
+        scenario.livenessTimeout = .seconds(3)
         #expect(Simulator.run(scenario, SimulationOptions()).failures.map(\.text) == [])
     }
 
     @Test("an ambush strikes") func strikes() {
-        var scenario = Swarm.scenario(seed: 1, SeedRuns.given(5, requests: .transactions))
+        var scenario = ScenarioGenerator.scenario(seed: 1, SeedRuns.given(5, requests: .transactions))
         scenario.faults = scenario.plan.regions.indices.map {
             PlannedFault(at: 0, lasts: .seconds(5), fault: .ambush(region: $0))
         }
@@ -48,7 +48,7 @@ import Testing
     }
 
     @Test("they reach the ends of what topologies and clients may have") func ranges() throws {
-        let drawn = (1...300).map { Swarm.scenario(seed: $0, Self.given) }
+        let drawn = (1...300).map { ScenarioGenerator.scenario(seed: $0, Self.given) }
         #expect(drawn.contains { $0.plan.regions.count == 10 })
         #expect(Set(drawn.map(\.plan.replicationFactor)).isSuperset(of: [1, 2, 3, 4, 5, 7]))
         #expect(drawn.contains { $0.workload.padding > 300_000 })

@@ -12,12 +12,12 @@ extension AutoScaling {
         -> JSONValue
     {
         let (key, bounds) = (try input.key(), try input.bounds())
-        let place = self.place(of: key)
+        let index = self.targetIndex(of: key)
         var target =
-            if let place { self.targets[place] } else { try self.newTarget(key, bounds, at: time) }
+            if let index { self.targets[index] } else { try self.newTarget(key, bounds, at: time) }
         guard let range = bounds.applied(to: target.bounds) else { throw .invertedBounds }
-        if let obstacle = self.obstacle(to: key) { throw .invalid(obstacle) }
-        guard place == nil || input.json["Tags"]?.members?.isEmpty != false else {
+        if let blocker = self.blocker(to: key) { throw .invalid(blocker) }
+        guard index == nil || input.json["Tags"]?.members?.isEmpty != false else {
             throw .invalid(
                 "The scalable target that you tried to tag already exists. To update tags on an "
                     + "existing scalable target, use the TagResource API."
@@ -25,42 +25,42 @@ extension AutoScaling {
         }
         target.bounds = range
         target.hasNewBounds = true
-        try target.tags.take(input)
-        try target.suspended.take(try input.structure("SuspendedState"))
-        if let place { self.targets[place] = target } else { self.targets.append(target) }
-        self.holdToBounds(place ?? self.targets.count - 1, at: time)
+        try target.tags.merge(input)
+        try target.suspended.merge(try input.structure("SuspendedState"))
+        if let index { self.targets[index] = target } else { self.targets.append(target) }
+        self.enforceBounds(index ?? self.targets.count - 1, at: time)
         return ["ScalableTargetARN": .string(target.arn(in: self.region))]
     }
 
     mutating func newTarget(
         _ key: ScalingKey,
-        _ bounds: Bounds,
+        _ bounds: CapacityBounds,
         at time: WallTime
     ) throws(ServiceFailure) -> ScalableTarget {
         guard let min = bounds.min, let max = bounds.max else {
             throw .invalid("Both min and max capacity must be provided for a new scalable target")
         }
         guard self.targets.count < Self.targetsMax else {
-            throw .limit("\(Self.targetsMax) scalable targets in a region")
+            throw .limitExceeded("\(Self.targetsMax) scalable targets in a region")
         }
         return ScalableTarget(
             key: key,
             id: self.ids.uuid(),
-            serial: self.ids.serial(),
+            serial: self.ids.nextSerial(),
             createdAt: time,
             bounds: min...max
         )
     }
 
-    /// Its policy, alarms and actions go with it; its activities stay.
+    /// Removes a target with its policy, alarms and scheduled actions, but keeps its activities.
     mutating func deregister(
         _ input: ScalingInput,
-        _ watch: inout CloudWatch,
+        _ cloudWatch: inout CloudWatch,
         at time: WallTime
     ) throws(ServiceFailure) {
-        let target = self.targets.remove(at: try self.registered(input, word: "found"))
-        target.policy?.alarms.delete(in: &watch, at: time)
-        if let activity = self.activities.open(target.key), activity.status == .pending {
+        let target = self.targets.remove(at: try self.requireTargetIndex(input, word: "found"))
+        target.policy?.alarms.delete(in: &cloudWatch, at: time)
+        if let activity = self.activities.openActivity(for: target.key), activity.status == .pending {
             self.activities.end(
                 activity,
                 .overridden,
@@ -70,14 +70,14 @@ extension AutoScaling {
         }
     }
 
-    private func registered(_ input: ScalingInput, word: String = "registered")
+    private func requireTargetIndex(_ input: ScalingInput, word: String = "registered")
         throws(ServiceFailure) -> Int
     {
         let key = try input.key()
-        guard let place = self.place(of: key) else {
+        guard let index = self.targetIndex(of: key) else {
             throw .notFound("No scalable target \(word) for \(Self.text(key))")
         }
-        return place
+        return index
     }
 
     private static func text(_ key: ScalingKey) -> String {
@@ -85,36 +85,36 @@ extension AutoScaling {
             + "scalable dimension: \(key.dimension)"
     }
 
-    /// The target that `ResourceARN` names.
-    func tagged(_ input: ScalingInput) throws(ServiceFailure) -> Int {
+    /// Returns the index of the target that `ResourceARN` names.
+    func targetIndexByARN(_ input: ScalingInput) throws(ServiceFailure) -> Int {
         let arn = try input.required("ResourceARN", max: 1_011)
         guard arn.hasPrefix(ScalableTarget.arnPrefix(in: self.region)) else {
             throw .invalid("Access Denied")
         }
-        guard let place = self.targets.firstIndex(where: { $0.arn(in: self.region) == arn }) else {
+        guard let index = self.targets.firstIndex(where: { $0.arn(in: self.region) == arn }) else {
             throw ServiceFailure(
                 "ResourceNotFoundException",
                 "Scalable Target not found",
                 status: 404
             )
         }
-        return place
+        return index
     }
 
     // MARK: Policies
 
     mutating func putPolicy(
         _ input: ScalingInput,
-        _ watch: inout CloudWatch,
+        _ cloudWatch: inout CloudWatch,
         at time: WallTime
     ) throws(ServiceFailure) -> JSONValue {
         let name = try input.required("PolicyName", max: 256)
-        let place = try self.registered(input)
-        let target = self.targets[place]
+        let index = try self.requireTargetIndex(input)
+        let target = self.targets[index]
         let settings = try TrackingSettings(input, of: target.key)
         var policy =
             target.policy
-            ?? TrackingPolicy(name, of: target, in: self.region, settings, createdAt: time)
+            ?? TargetTrackingPolicy(name, of: target, in: self.region, settings, createdAt: time)
         guard policy.name == name else {
             throw .invalid(
                 "Only one TargetTrackingScaling policy for a given metric specification is allowed."
@@ -122,24 +122,24 @@ extension AutoScaling {
         }
         policy.settings = settings
         let units = self.units(of: target.key) ?? target.bounds.lowerBound
-        try policy.watch(units, &self.ids, in: &watch, at: time)
-        self.targets[place].policy = policy
-        return ["PolicyARN": .string(policy.arn), "Alarms": policy.alarms.json(watch)]
+        try policy.recreateAlarms(units, &self.ids, in: &cloudWatch, at: time)
+        self.targets[index].policy = policy
+        return ["PolicyARN": .string(policy.arn), "Alarms": policy.alarms.json(cloudWatch)]
     }
 
     mutating func deletePolicy(
         _ input: ScalingInput,
-        _ watch: inout CloudWatch,
+        _ cloudWatch: inout CloudWatch,
         at time: WallTime
     ) throws(ServiceFailure) {
         let (name, key) = (try input.required("PolicyName"), try input.key())
-        guard let place = self.place(of: key), let policy = self.targets[place].policy,
+        guard let index = self.targetIndex(of: key), let policy = self.targets[index].policy,
             policy.name == name
         else {
             throw .notFound("No scaling policy found for \(Self.text(key)), policy name: \(name)")
         }
-        policy.alarms.delete(in: &watch, at: time)
-        self.targets[place].policy = nil
+        policy.alarms.delete(in: &cloudWatch, at: time)
+        self.targets[index].policy = nil
     }
 
     // MARK: Scheduled actions
@@ -150,47 +150,47 @@ extension AutoScaling {
         _ zoneFile: (String) -> [UInt8]?
     ) throws(ServiceFailure) {
         let name = try ScheduledAction.name(input)
-        let place = try self.registered(input)
-        let actions = self.targets[place].actions
+        let index = try self.requireTargetIndex(input)
+        let actions = self.targets[index].actions
         let former = actions.firstIndex { $0.name == name }
         guard former != nil || actions.count < Self.actionsMax else {
-            throw .limit("\(Self.actionsMax) scheduled actions for a scalable target")
+            throw .limitExceeded("\(Self.actionsMax) scheduled actions for a scalable target")
         }
         let action = try ScheduledAction(
             input,
             replacing: former.map { actions[$0] },
-            serial: self.ids.serial(),
+            serial: self.ids.nextSerial(),
             createdAt: time,
             now: time
         ) { name in
             if name == "UTC" || name == "Etc/UTC" { return .utc }
             // The name becomes part of a path.
-            let isPlain = PlainName.isPlain(name, marks: "/_+-")
+            let isPlain = PlainName.isPlain(name, punctuation: "/_+-")
             return isPlain && name.first?.isUppercase == true
-                ? zoneFile(name).flatMap(ZoneRule.init(file:)) : nil
+                ? zoneFile(name).flatMap(TimeZoneRule.init(file:)) : nil
         }
         if let former {
-            self.targets[place].actions[former] = action
+            self.targets[index].actions[former] = action
         } else {
-            self.targets[place].actions.append(action)
+            self.targets[index].actions.append(action)
         }
     }
 
     mutating func deleteAction(_ input: ScalingInput) throws(ServiceFailure) {
         let name = try input.required("ScheduledActionName")
-        let place = try self.registered(input)
-        guard let action = self.targets[place].actions.firstIndex(where: { $0.name == name }) else {
+        let index = try self.requireTargetIndex(input)
+        guard let action = self.targets[index].actions.firstIndex(where: { $0.name == name }) else {
             throw .notFound(
                 "No scheduled action found for service namespace: dynamodb, scalable target ID: "
-                    + "\(self.targets[place].id), scheduled action name: \(name)"
+                    + "\(self.targets[index].id), scheduled action name: \(name)"
             )
         }
-        self.targets[place].actions.remove(at: action)
+        self.targets[index].actions.remove(at: action)
     }
 }
 
 extension ServiceFailure {
-    fileprivate static func limit(_ what: String) -> ServiceFailure {
+    fileprivate static func limitExceeded(_ what: String) -> ServiceFailure {
         ServiceFailure("LimitExceededException", "There is a limit of \(what)")
     }
 }

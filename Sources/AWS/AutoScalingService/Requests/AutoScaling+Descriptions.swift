@@ -2,32 +2,32 @@ import AWSProtocols
 import CloudWatchService
 import JSON
 
-/// The requests that list, a page at a time.
+/// The paginated Describe operations.
 extension AutoScaling {
     func describeTargets(_ input: ScalingInput) throws(ServiceFailure) -> JSONValue {
-        let filter = try Filter(input, resources: try input.texts("ResourceIds"), "resource IDs")
-        let targets = self.targets.filter { filter.passes($0.key) }
+        let filter = try ScalingTargetFilter(input, resources: try input.texts("ResourceIds"), "resource IDs")
+        let targets = self.targets.filter { filter.matches($0.key) }
         return try input.page(of: targets) { $0.serial }
             .json("ScalableTargets") { $0.json(in: self.region) }
     }
 
     func describePolicies(
         _ input: ScalingInput,
-        _ watch: CloudWatch
+        _ cloudWatch: CloudWatch
     ) throws(ServiceFailure) -> JSONValue {
-        let (filter, names) = (try Filter(input), try input.texts("PolicyNames"))
-        let policies = self.targets.filter { filter.passes($0.key) }
+        let (filter, names) = (try ScalingTargetFilter(input), try input.texts("PolicyNames"))
+        let policies = self.targets.filter { filter.matches($0.key) }
             .compactMap { target in target.policy.map { (serial: target.serial, policy: $0) } }
             .filter { names.isEmpty || names.contains($0.policy.name) }
         let page = try input.page(of: policies, sizeMax: 10) { $0.serial }
         return page.json("ScalingPolicies") {
-            $0.policy.json.adding(["Alarms": $0.policy.alarms.json(watch)])
+            $0.policy.json.adding(["Alarms": $0.policy.alarms.json(cloudWatch)])
         }
     }
 
     func describeActions(_ input: ScalingInput) throws(ServiceFailure) -> JSONValue {
-        let (filter, names) = (try Filter(input), try input.texts("ScheduledActionNames"))
-        let actions = self.targets.filter { filter.passes($0.key) }
+        let (filter, names) = (try ScalingTargetFilter(input), try input.texts("ScheduledActionNames"))
+        let actions = self.targets.filter { filter.matches($0.key) }
             .flatMap { target in target.actions.map { (target: target, action: $0) } }
             .filter { names.isEmpty || names.contains($0.action.name) }
             .sorted { $0.action.serial < $1.action.serial }
@@ -36,17 +36,17 @@ extension AutoScaling {
     }
 
     func describeActivities(_ input: ScalingInput) throws(ServiceFailure) -> JSONValue {
-        let filter = try Filter(input)
+        let filter = try ScalingTargetFilter(input)
         let hasAll = try input.bool("IncludeNotScaledActivities") ?? false
         let activities = self.activities.all.filter {
-            filter.passes($0.key) && (hasAll || $0.notScaled == nil)
+            filter.matches($0.key) && (hasAll || $0.notScaled == nil)
         }
         return try input.page(of: activities) { -$0.serial }.json("ScalingActivities") { $0.json }
     }
 }
 
 extension ScalingInput {
-    /// The entries are in the order of their ranks.
+    /// Returns the requested page of `entries`, which must be sorted by `rank`.
     fileprivate func page<Entry>(of entries: [Entry], sizeMax: Int = 50, rank: (Entry) -> Int)
         throws(ServiceFailure) -> ServicePage<Entry>
     {
@@ -59,9 +59,9 @@ extension ScalingInput {
     }
 }
 
-/// Which targets a request asks about; those of other services are none.
-private struct Filter {
-    private let isOfDynamoDB: Bool
+/// Selects the targets of a Describe request; other service namespaces match nothing.
+private struct ScalingTargetFilter {
+    private let isDynamoDB: Bool
     private let resources: [String]
     private let dimension: String?
 
@@ -74,7 +74,7 @@ private struct Filter {
     }
 
     init(_ input: ScalingInput, resources: [String], _ name: String) throws(ServiceFailure) {
-        self.isOfDynamoDB = try input.required("ServiceNamespace") == "dynamodb"
+        self.isDynamoDB = try input.required("ServiceNamespace") == "dynamodb"
         self.resources = resources
         self.dimension = try input.text("ScalableDimension")
         guard self.dimension == nil || !resources.isEmpty else {
@@ -82,8 +82,8 @@ private struct Filter {
         }
     }
 
-    func passes(_ key: ScalingKey) -> Bool {
-        self.isOfDynamoDB && (self.resources.isEmpty || self.resources.contains(key.resource))
+    func matches(_ key: ScalingKey) -> Bool {
+        self.isDynamoDB && (self.resources.isEmpty || self.resources.contains(key.resource))
             && (self.dimension == nil || self.dimension == key.dimension)
     }
 }

@@ -3,104 +3,105 @@ public import CloudWatchService
 public import JSON
 public import Primitives
 
-/// What UpdateTableReplicaAutoScaling asks of one target in one region.
+/// The change that UpdateTableReplicaAutoScaling makes to one target in one region.
 public struct ReplicaScaling: Sendable {
     public let region: String
     let key: ScalingKey
-    /// A request that both registers the target and puts its policy; nil to have neither.
+    /// The input that registers the target and puts its policy, or nil to remove both.
     let request: JSONValue?
 }
 
-/// DynamoDB's UpdateTableReplicaAutoScaling: writes are scaled alike in all regions, reads in each.
+/// DynamoDB's UpdateTableReplicaAutoScaling, which sets write scaling globally and read scaling per
+/// region.
 ///
-/// Rules and texts follow findings 190, 237, 239 to 242, 253, 255 and 323 of ack-api-quirks. The
-/// text for a missing region is not recorded.
+/// Rules and messages follow findings 190, 237, 239 to 242, 253, 255 and 323 of ack-api-quirks. The
+/// message for a missing region is not recorded there.
 extension AutoScaling {
-    private typealias Wish = (index: String?, settings: JSONValue)
+    private typealias SettingsUpdate = (index: String?, settings: JSONValue)
 
-    /// All that a request comes to, for a global table that has just been seen here.
+    /// Expands a request into per-region changes for a global table that was just observed here.
     ///
-    /// A node has held the request to DynamoDB's model.
+    /// A node has already validated the request against DynamoDB's model.
     public func plan(_ input: JSONValue, of table: String) throws(ServiceFailure)
         -> [ReplicaScaling]
     {
-        guard let sight = self.sights[table] else {
-            throw .missing("Global table with name: '\(table)' does not exist.")
+        guard let observed = self.observedTables[table] else {
+            throw .resourceNotFound("Global table with name: '\(table)' does not exist.")
         }
-        let regions = (sight.replicas + [self.region]).sorted()
-        let writes = try Self.wishes(input, of: table, isOfWrites: true)
-        var wishes = regions.flatMap { region in writes.map { (region, true, $0) } }
+        let regions = (observed.replicas + [self.region]).sorted()
+        let writes = try Self.settingsUpdates(input, of: table, isWrite: true)
+        var updates = regions.flatMap { region in writes.map { (region, true, $0) } }
         var named: [String] = []
         for replica in input["ReplicaUpdates"]?.array ?? [] {
             let region = replica["RegionName"]?.string ?? ""
             guard regions.contains(region) else {
-                throw .missing(Self.failed(table) + " because it has no replica in ‘\(region)’.")
+                throw .resourceNotFound(Self.failureMessage(table) + " because it has no replica in ‘\(region)’.")
             }
-            guard !named.contains(region) else { throw .twice("regions", region, table) }
+            guard !named.contains(region) else { throw .duplicate(kind: "regions", name: region, table: table) }
             named.append(region)
-            let reads = try Self.wishes(replica, of: table, isOfWrites: false)
-            guard !reads.isEmpty else { throw .nothing(" for region: ‘\(region)’", table) }
-            wishes += reads.map { (region, false, $0) }
+            let reads = try Self.settingsUpdates(replica, of: table, isWrite: false)
+            guard !reads.isEmpty else { throw .emptyUpdate(scope: " for region: ‘\(region)’", table: table) }
+            updates += reads.map { (region, false, $0) }
         }
-        guard !wishes.isEmpty else { throw .nothing("", table) }
+        guard !updates.isEmpty else { throw .emptyUpdate(scope: "", table: table) }
         var plan: [ReplicaScaling] = []
-        for (region, isOfWrites, wish) in wishes {
-            if let index = wish.index,
-                sight.throughput(of: index) == nil || sight.creatingIndexes.contains(index)
+        for (region, isWrite, update) in updates {
+            if let index = update.index,
+                observed.throughput(of: index) == nil || observed.creatingIndexes.contains(index)
             {
-                throw .noIndex(index, of: table, in: isOfWrites ? nil : region)
+                throw .noIndex(index, of: table, in: isWrite ? nil : region)
             }
-            let key = ScalingKey(table: table, index: wish.index, isOfWrites: isOfWrites)
-            let request = try Self.request(wish.settings, for: key)
-            guard request == nil || !sight.isOnDemand else { throw .onDemand(key, regions) }
+            let key = ScalingKey(table: table, index: update.index, isWrite: isWrite)
+            let request = try Self.request(update.settings, for: key)
+            guard request == nil || !observed.isOnDemand else { throw .onDemandNotScalable(key, regions) }
             plan.append(ReplicaScaling(region: region, key: key, request: request))
         }
         return plan
     }
 
-    /// Carries out this region's part of a plan; a policy of another name gives way.
+    /// Applies this region's part of a plan, replacing any policy with a different name.
     public mutating func apply(
         _ part: ReplicaScaling,
-        _ watch: inout CloudWatch,
+        _ cloudWatch: inout CloudWatch,
         at time: WallTime
     ) throws(ServiceFailure) {
-        let place = self.place(of: part.key)
+        let location = self.targetIndex(of: part.key)
         self.changes += 1
         guard let input = part.request.map({ ScalingInput($0) }) else {
-            if place != nil { try self.deregister(ScalingInput(part.key.json), &watch, at: time) }
+            if location != nil { try self.deregister(ScalingInput(part.key.json), &cloudWatch, at: time) }
             return
         }
         _ = try self.register(input, at: time)
-        if let place, let policy = self.targets[place].policy,
+        if let location, let policy = self.targets[location].policy,
             policy.name != input.json["PolicyName"]?.string
         {
-            policy.alarms.delete(in: &watch, at: time)
-            self.targets[place].policy = nil
+            policy.alarms.delete(in: &cloudWatch, at: time)
+            self.targets[location].policy = nil
         }
-        _ = try self.putPolicy(input, &watch, at: time)
+        _ = try self.putPolicy(input, &cloudWatch, at: time)
     }
 
-    /// What a request says of the writes, or one of its replicas of the reads.
-    private static func wishes(_ owner: JSONValue, of table: String, isOfWrites: Bool)
-        throws(ServiceFailure) -> [Wish]
+    /// Returns the write settings of a request, or the read settings of one of its replicas.
+    private static func settingsUpdates(_ owner: JSONValue, of table: String, isWrite: Bool)
+        throws(ServiceFailure) -> [SettingsUpdate]
     {
-        let prefix = isOfWrites ? "" : "Replica"
-        let member = "Provisioned\(isOfWrites ? "Write" : "Read")CapacityAutoScalingUpdate"
-        var wishes: [Wish] = []
-        if let settings = owner[prefix + member], settings != .null { wishes = [(nil, settings)] }
+        let prefix = isWrite ? "" : "Replica"
+        let member = "Provisioned\(isWrite ? "Write" : "Read")CapacityAutoScalingUpdate"
+        var updates: [SettingsUpdate] = []
+        if let settings = owner[prefix + member], settings != .null { updates = [(nil, settings)] }
         var named: Set<String> = []
         for index in owner[prefix + "GlobalSecondaryIndexUpdates"]?.array ?? [] {
             let name = try ScalingInput(index).required("IndexName")
-            guard named.insert(name).inserted else { throw .twice("indexes", name, table) }
+            guard named.insert(name).inserted else { throw .duplicate(kind: "indexes", name: name, table: table) }
             guard let settings = index[member], settings != .null else {
-                throw .nothing(" for index: ‘\(name)’", table)
+                throw .emptyUpdate(scope: " for index: ‘\(name)’", table: table)
             }
-            wishes.append((name, settings))
+            updates.append((name, settings))
         }
-        return wishes
+        return updates
     }
 
-    /// An `AutoScalingSettingsUpdate` in the words of Application Auto Scaling, and checked.
+    /// Validates an `AutoScalingSettingsUpdate` and converts it to Application Auto Scaling input.
     private static func request(_ settings: JSONValue, for key: ScalingKey) throws(ServiceFailure)
         -> JSONValue?
     {
@@ -114,11 +115,11 @@ extension AutoScaling {
                 isDisabled
                     ? "Failed to update settings for global table with name ‘\(key.table)’: "
                         + "Parameters \(names) must be left blank when disabling auto scaling."
-                    : "\(Self.failed(key.table)): Parameters \(names) are required unless auto "
+                    : "\(Self.failureMessage(key.table)): Parameters \(names) are required unless auto "
                         + "scaling is being disabled."
             )
         }
-        if let role = settings["AutoScalingRoleArn"]?.string, !ScalableTarget.isOwnRole(role) {
+        if let role = settings["AutoScalingRoleArn"]?.string, !ScalableTarget.isServiceLinkedRole(role) {
             throw .invalid(
                 "DynamoDB is not authorized to perform: iam:PassRole on resource: \(role). Omit "
                     + "AutoScalingRoleArn, or use the service-linked role \(ScalableTarget.role)."
@@ -134,19 +135,19 @@ extension AutoScaling {
         request["MaxCapacity"] = settings["MaximumUnits"]
         request["PolicyName"] = .string(policy["PolicyName"]?.string ?? key.defaultPolicyName)
         request[TrackingSettings.member] = tracking
-        // Here, so that a mistake leaves every region as it is.
+        // Validate now, so that an invalid request changes no region.
         _ = try ScalingInput(request).bounds()
         _ = try TrackingSettings(ScalingInput(request), of: key)
         return request
     }
 
-    fileprivate static func failed(_ table: String) -> String {
+    fileprivate static func failureMessage(_ table: String) -> String {
         "Failed to update settings for global table with name: ‘\(table)’"
     }
 }
 
 extension ServiceFailure {
-    fileprivate static func missing(_ message: String) -> ServiceFailure {
+    fileprivate static func resourceNotFound(_ message: String) -> ServiceFailure {
         ServiceFailure("ResourceNotFoundException", message)
     }
 
@@ -158,32 +159,32 @@ extension ServiceFailure {
             region.map {
                 "a global secondary index with name: ‘\(index)’ does not exist in region: ‘\($0)’"
             } ?? "the global secondary indexes with names: ‘[\(index)]’ do not exist"
-        return .missing("\(AutoScaling.failed(table)) because \(cause).")
+        return .resourceNotFound("\(AutoScaling.failureMessage(table)) because \(cause).")
     }
 
-    fileprivate static func twice(_ kind: String, _ name: String, _ table: String) -> ServiceFailure
+    fileprivate static func duplicate(kind: String, name: String, table: String) -> ServiceFailure
     {
         .invalid(
-            AutoScaling.failed(table)
+            AutoScaling.failureMessage(table)
                 + " because the \(kind): ‘[\(name)]’ were specified more than once."
         )
     }
 
-    fileprivate static func nothing(_ place: String, _ table: String) -> ServiceFailure {
+    fileprivate static func emptyUpdate(scope location: String, table: String) -> ServiceFailure {
         .invalid(
-            AutoScaling.failed(table)
-                + " because at least one update parameter must be specified\(place)."
+            AutoScaling.failureMessage(table)
+                + " because at least one update parameter must be specified\(location)."
         )
     }
 
-    fileprivate static func onDemand(_ key: ScalingKey, _ regions: [String]) -> ServiceFailure {
+    fileprivate static func onDemandNotScalable(_ key: ScalingKey, _ regions: [String]) -> ServiceFailure {
         let replicas = regions.map { "'\($0.uppercased())'" }.joined(separator: ", ")
-        let owner = key.isOfWrites ? "GlobalTable" : "Replica"
+        let owner = key.isWrite ? "GlobalTable" : "Replica"
         return .invalid(
             "Failed to update global table with name ‘\(key.table)‘. Replicas \(replicas) "
                 + "BillingMode is PayPerRequest. You must convert table's BillingMode to "
                 + "PROVISIONED to set parameters: "
-                + "'\(owner)Provisioned\(key.way)CapacityAutoScalingSettingsUpdate'."
+                + "'\(owner)Provisioned\(key.capacityKind)CapacityAutoScalingSettingsUpdate'."
         )
     }
 }

@@ -37,29 +37,30 @@ enum Schedule: Equatable, Sendable {
         return ["minute": 60, "hour": 3_600, "day": 86_400][String(unit)].map { $0 * Int(count) }
     }
 
-    /// The last of some seconds of UTC at which it is due; a rate counts from `start`.
+    /// Returns the last UTC second in a range at which the schedule fires; a rate counts from
+    /// `start`.
     ///
-    /// A local time that clocks leap over is due when they do. It is dated as far before that as
-    /// they would have shown it, so that actions keep their order.
-    func last(in seconds: ClosedRange<Int>, _ zone: ZoneRule, start: Int) -> Int? {
+    /// A local time skipped by daylight saving fires at the transition. Its result is backdated by
+    /// its distance from the end of the gap, so that actions keep their order.
+    func lastOccurrence(in seconds: ClosedRange<Int>, _ zone: TimeZoneRule, start: Int) -> Int? {
         let (first, last) = (seconds.lowerBound, seconds.upperBound)
         switch self {
         case .at(let local):
-            let reached = zone.reached(at: last)
-            guard local <= reached, local > zone.reached(at: first - 1) else { return nil }
+            let reached = zone.latestLocalTime(at: last)
+            guard local <= reached, local > zone.latestLocalTime(at: first - 1) else { return nil }
             return last - (reached - local)
         case .rate(let period):
             guard last >= start else { return nil }
             let second = last - (last - start) % period
             return seconds.contains(second) ? second : nil
-        // What is meant for every hour is so also for one that is repeated.
-        case .cron(let cron) where cron.isOfEveryHour:
+        // An hourly schedule also fires in the hour that repeats when daylight saving ends.
+        case .cron(let cron) where cron.matchesEveryHour:
             return stride(from: last / 60 * 60, through: first, by: -60)
                 .first { cron.matches($0 + zone.offset(at: $0)) }
         case .cron(let cron):
             guard last / 60 * 60 >= first else { return nil }
-            let reached = zone.reached(at: last)
-            return stride(from: reached / 60 * 60, to: zone.reached(at: first - 1), by: -60)
+            let reached = zone.latestLocalTime(at: last)
+            return stride(from: reached / 60 * 60, to: zone.latestLocalTime(at: first - 1), by: -60)
                 .first(where: cron.matches).map { last - (reached - $0) }
         }
     }

@@ -7,31 +7,32 @@ struct ScheduledAction: Sendable {
     let name: String
     let serial: Int
     let createdAt: WallTime
-    let bounds: Bounds
-    let zone: ZoneRule
+    let bounds: CapacityBounds
+    let zone: TimeZoneRule
     private let text: String
     private let schedule: Schedule
     private let zoneName: String?
     /// Seconds since 1970.
     private let start: Int?
     private let end: Int?
-    /// The first second that has not been looked at.
+    /// The first second that has not been checked yet.
     private var next: Int
 
-    /// What was due longer ago, on a machine that slept, is passed over.
+    /// The age in seconds beyond which a missed occurrence is skipped, such as after the machine
+    /// sleeps.
     private static let latenessMax = 300
 
-    /// Reads a request.
+    /// Parses a PutScheduledAction request.
     ///
-    /// What it does not name is as in the `former` action of the name, but for the start and the
-    /// end, which the service drops.
+    /// Omitted members keep their values from `former`, except the start and end times, which AWS
+    /// clears.
     init(
         _ input: ScalingInput,
         replacing former: ScheduledAction?,
         serial: Int,
         createdAt: WallTime,
         now: WallTime,
-        zones: (String) -> ZoneRule?
+        zones: (String) -> TimeZoneRule?
     ) throws(ServiceFailure) {
         self.name = try Self.name(input)
         self.serial = former?.serial ?? serial
@@ -58,7 +59,7 @@ struct ScheduledAction: Sendable {
             throw .invalid("StartTime must be before EndTime")
         }
         let bounds = try input.structure("ScalableTargetAction")?.bounds() ?? former?.bounds
-        guard let bounds, bounds != Bounds() else {
+        guard let bounds, bounds != CapacityBounds() else {
             throw .invalid(
                 "At least one of minimum capacity and maximum capacity should be provided."
             )
@@ -98,14 +99,14 @@ struct ScheduledAction: Sendable {
         return json
     }
 
-    /// The second at which it has become due since it was last asked.
-    mutating func due(at time: WallTime) -> Int? {
+    /// Returns the latest second at which the action became due since the previous call, if any.
+    mutating func pollDueTime(at time: WallTime) -> Int? {
         let now = time.epochSecond
         let first = max(self.next, now - Self.latenessMax, self.start ?? 0)
         let last = min(now, self.end ?? .max)
         self.next = max(self.next, now + 1)
         guard first <= last else { return nil }
-        return self.schedule.last(
+        return self.schedule.lastOccurrence(
             in: first...last,
             self.zone,
             start: self.start ?? self.createdAt.epochSecond

@@ -3,22 +3,22 @@ import CloudWatchService
 import JSON
 import Primitives
 
-/// The alarms of a policy in CloudWatch; a policy sees the table's load through them alone.
+/// A policy's CloudWatch alarms, which are its only source of load data.
 ///
-/// Their thresholds are units, not percentages. So they fit one capacity, and are made anew, under
-/// other names, for every other.
+/// The thresholds are in units, not percentages, so the alarms are recreated under new names
+/// whenever the capacity changes.
 struct TrackingAlarms: Sendable {
     enum Kind: String, CaseIterable {
         /// Two minutes above the target.
         case high = "AlarmHigh"
-        /// Fifteen minutes well below it.
+        /// Fifteen minutes well below the target.
         case low = "AlarmLow"
-        /// Three periods of five minutes at another capacity than the thresholds are made for.
+        /// Three five-minute periods at a capacity other than the one that the thresholds assume.
         case provisionedHigh = "ProvisionedCapacityHigh"
         case provisionedLow = "ProvisionedCapacityLow"
     }
 
-    /// The capacity that they are made for.
+    /// The capacity that the thresholds assume.
     private(set) var units = 0
     private var names: [Kind: String] = [:]
 
@@ -37,31 +37,31 @@ struct TrackingAlarms: Sendable {
 
     private var allNames: [String] { Kind.allCases.compactMap { self.names[$0] } }
 
-    func json(_ watch: CloudWatch) -> JSONValue {
+    func json(_ cloudWatch: CloudWatch) -> JSONValue {
         .array(
             self.allNames.map {
-                ["AlarmName": .string($0), "AlarmARN": .string(watch.arn(ofAlarm: $0))]
+                ["AlarmName": .string($0), "AlarmARN": .string(cloudWatch.arn(ofAlarm: $0))]
             }
         )
     }
 
     /// The alarm of a kind, while it is in ALARM.
-    func ringing(_ kind: Kind, in watch: CloudWatch) -> Alarm? {
-        self.names[kind].flatMap { watch.alarm(named: $0) }.flatMap {
+    func firingAlarm(_ kind: Kind, in cloudWatch: CloudWatch) -> Alarm? {
+        self.names[kind].flatMap { cloudWatch.alarm(named: $0) }.flatMap {
             $0.state == .alarm ? $0 : nil
         }
     }
 
-    func delete(in watch: inout CloudWatch, at time: WallTime) {
-        watch.deleteAlarms(self.allNames, at: time)
+    func delete(in cloudWatch: inout CloudWatch, at time: WallTime) {
+        cloudWatch.deleteAlarms(self.allNames, at: time)
     }
 
-    /// Puts alarms for a capacity in the place of these, all or none.
+    /// Atomically replaces the alarms with ones for a new capacity.
     mutating func replace(
         for units: Int,
-        by policy: TrackingPolicy,
-        _ ids: inout Identifiers,
-        in watch: inout CloudWatch,
+        by policy: TargetTrackingPolicy,
+        _ ids: inout ScalingIDGenerator,
+        in cloudWatch: inout CloudWatch,
         at time: WallTime
     ) throws(ServiceFailure) {
         var next = TrackingAlarms()
@@ -70,14 +70,14 @@ struct TrackingAlarms: Sendable {
             // The name of an alarm has 255 characters at most.
             let name =
                 "TargetTracking-\(policy.key.resource.prefix(175))-\(kind.rawValue)-\(ids.uuid())"
-            var alarm = Self.alarm(name, kind, units, policy)
+            var alarm = Self.makeAlarm(name: name, kind: kind, units: units, policy: policy)
             alarm.description =
                 "DO NOT EDIT OR DELETE. For TargetTrackingScaling policy \(policy.arn)."
             alarm.alarmActions = [policy.arn]
             do {
-                try watch.put(alarm, at: time)
+                try cloudWatch.put(alarm, at: time)
             } catch {
-                next.delete(in: &watch, at: time)
+                next.delete(in: &cloudWatch, at: time)
                 throw ServiceFailure(
                     "FailedResourceAccessException",
                     "Unable to create alarms for scaling policy \(policy.arn). "
@@ -86,20 +86,20 @@ struct TrackingAlarms: Sendable {
             }
             next.names[kind] = name
         }
-        self.delete(in: &watch, at: time)
+        self.delete(in: &cloudWatch, at: time)
         self = next
     }
 
-    private static func alarm(
-        _ name: String,
-        _ kind: Kind,
-        _ units: Int,
-        _ policy: TrackingPolicy
+    private static func makeAlarm(
+        name: String,
+        kind: Kind,
+        units: Int,
+        policy: TargetTrackingPolicy
     ) -> AlarmDefinition {
         var dimensions = ["TableName": policy.key.table]
         dimensions["GlobalSecondaryIndexName"] = policy.key.index
-        let isOfLoad = kind == .high || kind == .low
-        let metric = "\(isOfLoad ? "Consumed" : "Provisioned")\(policy.key.way)CapacityUnits"
+        let isLoadAlarm = kind == .high || kind == .low
+        let metric = "\(isLoadAlarm ? "Consumed" : "Provisioned")\(policy.key.capacityKind)CapacityUnits"
         let (periods, threshold) =
             switch kind {
             case .high: (2, policy.settings.highThreshold(units))
@@ -109,8 +109,8 @@ struct TrackingAlarms: Sendable {
         return AlarmDefinition(
             name: name,
             metric: Metric("AWS/DynamoDB", metric, dimensions),
-            statistic: isOfLoad ? .sum : .average,
-            period: isOfLoad ? 60 : 300,
+            statistic: isLoadAlarm ? .sum : .average,
+            period: isLoadAlarm ? 60 : 300,
             evaluationPeriods: periods,
             comparison: kind == .high || kind == .provisionedHigh ? .above : .below,
             threshold: threshold

@@ -3,9 +3,9 @@ import JSON
 
 /// `TargetTrackingScalingPolicyConfiguration`, and the arithmetic that follows from it.
 struct TrackingSettings: Equatable, Sendable {
-    /// The percentage of what is provisioned that is to be used.
+    /// The target utilization, as a percentage of provisioned capacity.
     var target: Double
-    /// Seconds; DynamoDB's default is none.
+    /// The cooldown in seconds; DynamoDB has none by default.
     var scaleInCooldown: Int?
     var scaleOutCooldown: Int?
     var isScaleInDisabled: Bool?
@@ -14,7 +14,7 @@ struct TrackingSettings: Equatable, Sendable {
 
     init(target: Double) { self.target = target }
 
-    /// Reads them from a whole policy.
+    /// Parses the settings from a complete policy.
     init(_ policy: ScalingInput, of key: ScalingKey) throws(ServiceFailure) {
         let type = try policy.text("PolicyType") ?? "TargetTrackingScaling"
         guard type == "TargetTrackingScaling" else {
@@ -24,7 +24,7 @@ struct TrackingSettings: Equatable, Sendable {
             throw .invalid("TargetTrackingScaling policy configuration must be specified")
         }
         guard let target = try input.value("TargetValue", { $0.real }) else {
-            throw .absent(Self.member + ".targetValue")
+            throw .missingMember(Self.member + ".targetValue")
         }
         try Self.checkMetric(input, of: key)
         guard (10...90).contains(target) else {
@@ -71,7 +71,7 @@ struct TrackingSettings: Equatable, Sendable {
         ])
     }
 
-    /// Those that were given.
+    /// The optional settings that were specified.
     var options: JSONValue {
         var json: JSONValue = [:]
         json["ScaleInCooldown"] = self.scaleInCooldown.map { .integer($0) }
@@ -82,15 +82,17 @@ struct TrackingSettings: Equatable, Sendable {
 
     // MARK: Arithmetic
 
-    /// The units of a minute above which a capacity is too small.
+    /// Returns the consumed units per minute above which the policy scales out.
     func highThreshold(_ units: Int) -> Double { Double(units) * 60 * self.target / 100 }
 
-    /// Those below which it is too large: 20 points under the target, and no less than its half.
+    /// Returns the consumed units per minute below which the policy scales in.
+    ///
+    /// This is 20 percentage points below the target, but at least half of the target.
     func lowThreshold(_ units: Int) -> Double {
         Double(units) * 60 * max(self.target - 20, self.target / 2) / 100
     }
 
-    /// The capacity of which the units of a minute are the target.
+    /// Returns the capacity at which `consumed` units per minute meet the target utilization.
     func capacity(for consumed: Double) -> Int {
         Int(min(max(consumed * 100 / (60 * self.target), 0), 1e12).rounded(.up))
     }

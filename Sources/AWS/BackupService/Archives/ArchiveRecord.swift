@@ -1,39 +1,39 @@
 import JSON
 import Primitives
 
-/// A table in one region whose changes go to the vault, and what is known of that archive.
+/// The state of one table's change archive in one region's backup store.
 struct ArchiveRecord: Equatable, Sendable {
     let id: UInt64
     let region: String
-    /// As DescribeTable last had it.
+    /// The latest DescribeTable result.
     var table: JSONValue
-    /// How far back recovery is to reach; nil while it is off.
+    /// The PITR retention period in days, or nil if PITR is off.
     var days: UInt64?
-    /// No window begins before; nil until the first copy is made.
+    /// The earliest possible start of the window, or nil until the first base copy exists.
     var since: WallTime?
-    /// What the last job has said of it: `earliest`, `latest`, `bytes`, `copies`, `limitedBy`.
-    var survey: JSONValue = [:]
-    /// Nodes write to it no more; it stays for those who read it.
+    /// The last job's result: `earliest`, `latest`, `bytes`, `copies` and `limitedBy`.
+    var inspection: JSONValue = [:]
+    /// Whether the nodes have stopped writing to the archive, which remains for its readers.
     var isEnded = false
 
     var name: String { self.table.text("TableName") }
     var tableID: String { self.table.text("TableId") }
     var isContinuous: Bool { self.days != nil }
 
-    /// The moments that the vault is known to have; whole milliseconds, as clients are told.
+    /// Returns the known range of restore times, in whole milliseconds as reported to clients.
     func window(at now: WallTime) -> ClosedRange<WallTime>? {
         guard let days = self.days, let since = self.since,
-            let first = self.survey["earliest"]?.time
+            let first = self.inspection["earliest"]?.time
         else { return nil }
         let unit = Nanoseconds.milliseconds(1)
         let earliest = max(since, first, now.before(days * BackupLimits.day))
             .after(unit - 1).rounded(downTo: unit)
-        let latest = self.survey["latest"]?.time?.rounded(downTo: unit) ?? earliest
+        let latest = self.inspection["latest"]?.time?.rounded(downTo: unit) ?? earliest
         return earliest...max(earliest, latest)
     }
 
-    /// The members of an order that name it.
-    func order(_ kind: String, _ settings: BackupSettings) -> JSONValue {
+    /// Returns the members of a job specification that identify this archive.
+    func jobSpec(_ kind: String, _ settings: BackupSettings) -> JSONValue {
         [
             "kind": .string(kind), "region": .string(self.region), "table": .string(self.name),
             "tableId": .string(self.tableID), "archive": .integer(self.id),
@@ -46,7 +46,7 @@ extension ArchiveRecord {
     var saved: JSONValue {
         [
             "id": .integer(self.id), "region": .string(self.region), "table": self.table,
-            "days": .count(self.days), "since": .nanoseconds(self.since), "survey": self.survey,
+            "days": .count(self.days), "since": .nanoseconds(self.since), "survey": self.inspection,
             "isEnded": .bool(self.isEnded),
         ]
     }
@@ -59,7 +59,7 @@ extension ArchiveRecord {
         self.init(id: id, region: saved.text("region"), table: table)
         self.days = saved["days"]?.uint64.map { min($0, BackupLimits.recoveryDays) }
         self.since = saved["since"]?.time
-        self.survey = saved["survey"] ?? [:]
+        self.inspection = saved["survey"] ?? [:]
         self.isEnded = saved["isEnded"] == true
     }
 }

@@ -1,15 +1,15 @@
 public import JSON
 public import Primitives
 
-/// What comes next for a client's call.
-public enum CallStep: Error, Equatable, Sendable {
+/// The next step in processing a client's call.
+public enum BackupCallStep: Error, Equatable, Sendable {
     case reply(status: Int, JSONValue)
-    /// The call is to hear the answer.
-    case ask(NodeQuestion)
-    /// The call is to be stepped again when chores have had a moment.
+    /// The host must send this request and record the response in the call.
+    case sendRequest(BackupNodeRequest)
+    /// The host must run the call again after background effects have made progress.
     case wait
 
-    static func refusal(_ name: String, _ message: String, status: Int = 400) -> CallStep {
+    static func rejection(_ name: String, _ message: String, status: Int = 400) -> BackupCallStep {
         let space =
             name == "ValidationException"
             ? "com.amazon.coral.validate#" : "com.amazonaws.dynamodb.v20120810#"
@@ -19,51 +19,51 @@ public enum CallStep: Error, Equatable, Sendable {
         )
     }
 
-    static func request(_ message: String) -> CallStep {
-        .refusal("ValidationException", "Invalid Request: " + message)
+    static func invalidRequest(_ message: String) -> BackupCallStep {
+        .rejection("ValidationException", "Invalid Request: " + message)
     }
 
-    static func internalError(_ message: String) -> CallStep {
-        .refusal("InternalServerError", message, status: 500)
+    static func internalError(_ message: String) -> BackupCallStep {
+        .rejection("InternalServerError", message, status: 500)
     }
 
-    static func silence(_ region: String) -> CallStep {
+    static func regionUnavailable(_ region: String) -> BackupCallStep {
         .internalError("DynamoDB in \(region) is not responding; see: atoll status")
     }
 
-    static func noTable(_ name: String) -> CallStep {
-        .refusal("TableNotFoundException", "Table not found: \(name)")
+    static func tableNotFound(_ name: String) -> BackupCallStep {
+        .rejection("TableNotFoundException", "Table not found: \(name)")
     }
 
-    static func noRecovery(_ table: String) -> CallStep {
-        .refusal(
+    static func pitrNotEnabled(_ table: String) -> BackupCallStep {
+        .rejection(
             "PointInTimeRecoveryUnavailableException",
             "Point in time recovery is not enabled for table '\(table)'"
         )
     }
 
-    static func limit(_ count: Int, _ what: String) -> CallStep {
-        .refusal(
+    static func limitExceeded(_ count: Int, _ what: String) -> BackupCallStep {
+        .rejection(
             "LimitExceededException",
             "Subscriber limit exceeded: Only \(count) \(what) operations can be done simultaneously"
         )
     }
 }
 
-/// A client's request, and what has been found out for it so far.
+/// A client's request and the node responses collected for it.
 ///
-/// An operation is written as if it had all that it needs. Where it has not, it throws the step
-/// that is missing, and is run again from its beginning once that is taken.
+/// Operations are written as straight-line code. An operation that lacks something throws the
+/// missing step, and runs again from the start after the host has performed that step.
 public struct BackupCall: Sendable {
     let region: String
     let operation: String
     let input: JSONValue
     let beganAt: WallTime
-    /// It is the CreateBackup by which a table without its key is archived; no client's is.
-    public var isOfArchival = false
-    /// What it has made, which it must not make again.
-    var made: UInt64?
-    private var heard: [(question: NodeQuestion, answer: JSONValue?)] = []
+    /// Whether this is the internal CreateBackup that archives a table whose key is inaccessible.
+    public var isForArchival = false
+    /// The ID of the resource that the call created, so that a rerun does not create it again.
+    var createdID: UInt64?
+    private var responses: [(query: BackupNodeRequest, response: JSONValue?)] = []
 
     public init(_ operation: String, _ input: JSONValue, in region: String, at now: WallTime) {
         self.region = region
@@ -72,43 +72,43 @@ public struct BackupCall: Sendable {
         self.beganAt = now
     }
 
-    /// Nil when no node has answered.
-    public mutating func hear(_ answer: JSONValue?, to question: NodeQuestion) {
-        self.heard.append((question, answer))
+    /// Records the response to a request, or nil if no node responded.
+    public mutating func recordResponse(_ response: JSONValue?, to query: BackupNodeRequest) {
+        self.responses.append((query, response))
     }
 
-    func answer(to question: NodeQuestion) throws(CallStep) -> JSONValue? {
-        guard let known = self.heard.first(where: { $0.question == question }) else {
-            throw .ask(question)
+    func nodeResponse(to query: BackupNodeRequest) throws(BackupCallStep) -> JSONValue? {
+        guard let known = self.responses.first(where: { $0.query == query }) else {
+            throw .sendRequest(query)
         }
-        return known.answer
+        return known.response
     }
 
-    /// A node of the region has nothing against the request.
-    func check() throws(CallStep) {
-        let question = NodeQuestion(self.operation, self.input, in: self.region)
-        guard let answer = try self.answer(to: question) else { throw .silence(self.region) }
-        guard answer.errorName == nil else { throw .reply(status: 400, answer) }
+    /// Has a node in the region validate the request, and throws its error, if any.
+    func validateOnNode() throws(BackupCallStep) {
+        let query = BackupNodeRequest(self.operation, self.input, in: self.region)
+        guard let response = try self.nodeResponse(to: query) else { throw .regionUnavailable(self.region) }
+        guard response.errorName == nil else { throw .reply(status: 400, response) }
     }
 
     /// The description of a table of the call's region; nil when there is none.
-    func table(_ name: String) throws(CallStep) -> JSONValue? {
-        let question = NodeQuestion(describing: ARN.table(name), in: self.region)
-        guard let answer = try self.answer(to: question) else { throw .silence(self.region) }
-        return answer["Table"]
+    func describeTable(_ name: String) throws(BackupCallStep) -> JSONValue? {
+        let query = BackupNodeRequest(describing: ARN.table(name), in: self.region)
+        guard let response = try self.nodeResponse(to: query) else { throw .regionUnavailable(self.region) }
+        return response["Table"]
     }
 
-    /// The table that `TableName` names; one that is being restored is not there yet.
-    func namedTable() throws(CallStep) -> JSONValue {
+    /// Returns the table that `TableName` names; a table being restored counts as missing.
+    func namedTable() throws(BackupCallStep) -> JSONValue {
         let name = ARN.table(self.input.text("TableName"))
-        guard let table = try self.table(name), table["RestoreSummary"] == nil else {
-            throw .noTable(name)
+        guard let table = try self.describeTable(name), table["RestoreSummary"] == nil else {
+            throw .tableNotFound(name)
         }
         return table
     }
 
-    /// Waits, unless the client has waited for long enough.
-    func wait(at now: WallTime) throws(CallStep) {
-        if now < self.beganAt.after(BackupLimits.patience) { throw .wait }
+    /// Throws `.wait` unless the response timeout has expired.
+    func wait(at now: WallTime) throws(BackupCallStep) {
+        if now < self.beganAt.after(BackupLimits.responseTimeout) { throw .wait }
     }
 }

@@ -1,98 +1,98 @@
 import JSON
 import Primitives
 
-/// Bulk puts into tables that are there.
+/// Bulk puts into existing tables.
 extension Backups {
-    mutating func startBulk(_ call: BackupCall, at now: WallTime) throws(CallStep) -> JSONValue {
+    mutating func startBulk(_ call: BackupCall, at now: WallTime) throws(BackupCallStep) -> JSONValue {
         let name = ARN.table(call.input.text("TableName"))
-        var request = call.input.only("ClientToken MaxWriteRequestUnits PerformanceTier")
+        var request = call.input.selecting("ClientToken MaxWriteRequestUnits PerformanceTier")
             .adding(["PerformanceTier": "STANDARD", "TableName": .string(name)])
-        request["InputS3Configuration"] = call.input["InputS3Configuration"]?.withOwner
+        request["InputS3Configuration"] = call.input["InputS3Configuration"]?.withDefaultOwner
             .adding(["InputCompressionType": "NONE"])
-        request["OutputS3Configuration"] = call.input["OutputS3Configuration"]?.withOwner
-        let conflict = CallStep.refusal(
+        request["OutputS3Configuration"] = call.input["OutputS3Configuration"]?.withDefaultOwner
+        let conflict = BackupCallStep.rejection(
             "IdempotentParameterMismatchException",
             "Specified idempotent token was already used with different request parameters within "
                 + "the idempotency window"
         )
-        if let work = try self.earlier(.bulk, request, call, conflict: conflict) {
-            return ["BulkOperationDescription": self.bulk(work)]
+        if let task = try self.taskWithSameToken(.bulk, request, call, conflict: conflict) {
+            return ["BulkOperationDescription": self.bulkDescription(task)]
         }
-        guard let table = try call.table(name), table["TableStatus"] != "CREATING" else {
-            throw .refusal(
+        guard let table = try call.describeTable(name), table["TableStatus"] != "CREATING" else {
+            throw .rejection(
                 "ResourceNotFoundException",
                 "Requested resource not found: Table: \(name) not found"
             )
         }
-        guard table["TableStatus"] != "DELETING" else { throw .request("Table not found") }
+        guard table["TableStatus"] != "DELETING" else { throw .invalidRequest("Table not found") }
         try self.checkKey(of: table, at: now)
-        let open = self.works.of(.bulk, in: call.region).filter { !$0.isEnded }
+        let open = self.tasks.tasks(ofKind: .bulk, in: call.region).filter { !$0.isEnded }
         let indexes = ["GlobalSecondaryIndexes", "VectorIndexes"].flatMap { table.elements($0) }
             .map { $0.text("IndexStatus") }
         for (what, isOngoing) in [
             ("index", indexes.contains { $0 == "CREATING" || $0 == "DELETING" }),
             ("bulk", open.contains { $0.tableID == table.text("TableId") }),
         ] where isOngoing {
-            throw .refusal(
+            throw .rejection(
                 "ResourceInUseException",
                 "Table has ongoing \(what) operations, please wait and try again"
             )
         }
         let alike = open.count { $0.description["PerformanceTier"] == request["PerformanceTier"] }
-        guard alike < BackupLimits.bulksMax else { throw .limit(BackupLimits.bulksMax, "bulk") }
-        var work = try self.newWork(.bulk, of: name, request, call, at: now)
-        work.tableID = table.text("TableId")
-        work.origin = request["InputS3Configuration"]?.place
-        work.order["bulkOperationArn"] = .string(work.arn)
-        work.description["TableName"] = nil
-        work.description["TableDetails"] = [table.only("TableName TableId")]
-        self.works.add(work)
-        return ["BulkOperationDescription": self.bulk(work)]
+        guard alike < BackupLimits.bulksMax else { throw .limitExceeded(BackupLimits.bulksMax, "bulk") }
+        var task = try self.newTask(.bulk, of: name, request, call, at: now)
+        task.tableID = table.text("TableId")
+        task.origin = request["InputS3Configuration"]?.s3URL
+        task.spec["bulkOperationArn"] = .string(task.arn)
+        task.description["TableName"] = nil
+        task.description["TableDetails"] = [table.selecting("TableName TableId")]
+        self.tasks.add(task)
+        return ["BulkOperationDescription": self.bulkDescription(task)]
     }
 
-    private func bulk(_ work: Work) -> JSONValue {
+    private func bulkDescription(_ task: BackupTask) -> JSONValue {
         let status: JSONValue =
-            switch (work.isEnded, work.isCancelled) {
+            switch (task.isEnded, task.isCancelled) {
             case (false, true): "CANCELLING"
             case (true, true): "CANCELLED"
-            case (true, false) where work.failure == nil:
-                work.result?["BulkOperationStatus"] ?? work.status
-            default: work.status
+            case (true, false) where task.failure == nil:
+                task.result?["BulkOperationStatus"] ?? task.status
+            default: task.status
             }
-        let own: JSONValue = ["BulkOperationArn": .string(work.arn), "BulkOperationStatus": status]
+        let own: JSONValue = ["BulkOperationArn": .string(task.arn), "BulkOperationStatus": status]
         let counts =
             "ProcessedItemCount FailedItemCount ProcessedInputBytes TotalInputBytes "
             + "BulkOperationUsage"
-        return own.adding(self.description(of: work, counts: counts))
+        return own.adding(self.description(of: task, counts: counts))
             .adding(["ProcessedItemCount": 0, "FailedItemCount": 0])
     }
 
-    private func namedBulk(_ call: BackupCall) throws(CallStep) -> Work {
-        guard let work = self.work(.bulk, named: "BulkOperationArn", call) else {
+    private func requireBulkTask(_ call: BackupCall) throws(BackupCallStep) -> BackupTask {
+        guard let task = self.findTask(.bulk, named: "BulkOperationArn", call) else {
             let arn = call.input.text("BulkOperationArn")
-            throw .refusal("ResourceNotFoundException", "Bulk operation not found: \(arn)")
+            throw .rejection("ResourceNotFoundException", "Bulk operation not found: \(arn)")
         }
-        return work
+        return task
     }
 
-    func describeBulk(_ call: BackupCall) throws(CallStep) -> JSONValue {
-        ["BulkOperationDescription": self.bulk(try self.namedBulk(call))]
+    func describeBulk(_ call: BackupCall) throws(BackupCallStep) -> JSONValue {
+        ["BulkOperationDescription": self.bulkDescription(try self.requireBulkTask(call))]
     }
 
-    mutating func cancelBulk(_ call: BackupCall) throws(CallStep) -> JSONValue {
-        let work = try self.namedBulk(call)
-        guard !work.isEnded else {
-            let status = self.bulk(work).text("BulkOperationStatus")
-            throw .request("Bulk operation is already in terminal state: \(status)")
+    mutating func cancelBulk(_ call: BackupCall) throws(BackupCallStep) -> JSONValue {
+        let task = try self.requireBulkTask(call)
+        guard !task.isEnded else {
+            let status = self.bulkDescription(task).text("BulkOperationStatus")
+            throw .invalidRequest("Bulk operation is already in terminal state: \(status)")
         }
-        self.works.cancel(work.id)
-        return ["BulkOperationArn": .string(work.arn), "BulkOperationStatus": "CANCELLING"]
+        self.tasks.cancel(task.id)
+        return ["BulkOperationArn": .string(task.arn), "BulkOperationStatus": "CANCELLING"]
     }
 
-    func listBulks(_ call: BackupCall) throws(CallStep) -> JSONValue {
-        let size = call.input.size("MaxResults") ?? 10
+    func listBulks(_ call: BackupCall) throws(BackupCallStep) -> JSONValue {
+        let size = call.input.boundedCount("MaxResults") ?? 10
         return try self.page("BulkOperationsSummaryList", of: .bulk, call, size: size) {
-            self.bulk($0).only("BulkOperationArn BulkOperationStatus StartTime EndTime")
+            self.bulkDescription($0).selecting("BulkOperationArn BulkOperationStatus StartTime EndTime")
         }
     }
 }

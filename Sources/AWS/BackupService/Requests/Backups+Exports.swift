@@ -4,78 +4,78 @@ import Primitives
 
 /// Exports.
 extension Backups {
-    mutating func export(_ call: BackupCall, at now: WallTime) throws(CallStep) -> JSONValue {
-        let request = call.input.only(
+    mutating func export(_ call: BackupCall, at now: WallTime) throws(BackupCallStep) -> JSONValue {
+        let request = call.input.selecting(
             "TableArn ExportTime ClientToken S3Bucket S3BucketOwner S3Prefix S3SseAlgorithm "
                 + "S3SseKmsKeyId ExportFormat ExportType IncrementalExportSpecification "
                 + "FilterSpecification"
         ).adding(["ExportFormat": "DYNAMODB_JSON", "S3SseAlgorithm": "AES256"])
-        let conflict = CallStep.refusal(
+        let conflict = BackupCallStep.rejection(
             "ExportConflictException",
             "Export conflict: Duplicate request detected with conflicting parameters"
         )
-        if let work = try self.earlier(.export, request, call, conflict: conflict) {
-            return self.exported(work)
+        if let task = try self.taskWithSameToken(.export, request, call, conflict: conflict) {
+            return self.exportDescription(task)
         }
         let arn = request.text("TableArn")
-        guard ARN.region(arn) == call.region, let table = try call.table(arn) else {
-            throw .noTable(arn)
+        guard ARN.region(arn) == call.region, let table = try call.describeTable(arn) else {
+            throw .tableNotFound(arn)
         }
         let name = table.text("TableName")
         try self.checkKey(of: table, at: now)
-        let (from, to) = try self.period(of: request, table, at: call.beganAt)
-        guard let record = self.archives.live(of: table, in: call.region),
+        let (from, to) = try self.exportPeriod(of: request, table, at: call.beganAt)
+        guard let record = self.archives.activeArchive(of: table, in: call.region),
             let window = record.window(at: now)?.extended(to: call.beganAt)
-        else { throw .noRecovery(name) }
-        let since = from.flatMap(window.moment)
-        guard let moment = window.moment(for: to ?? window.upperBound),
+        else { throw .pitrNotEnabled(name) }
+        let since = from.flatMap(window.restoreTime)
+        guard let exportTime = window.restoreTime(for: to ?? window.upperBound),
             (since == nil) == (from == nil)
         else {
-            throw Self.badTime("Point in Time Recovery is not available for specified export time")
+            throw Self.invalidExportTime("Point in Time Recovery is not available for specified export time")
         }
-        try self.checkRoom(for: .export, call, BackupLimits.exportsMax)
-        var work = try self.newWork(.export, of: name, request, call, at: now)
-        work.tableID = record.tableID
-        work.archive = record.id
-        work.order = work.order.adding([
-            "source": ["region": .string(call.region), "moment": .nanoseconds(moment)],
-            "exportArn": .string(work.arn), "tableArn": .string(table.text("TableArn")),
-            "tableId": .string(record.tableID), "startTime": .nanoseconds(work.startedAt),
+        try self.checkConcurrencyLimit(for: .export, call, BackupLimits.exportsMax)
+        var task = try self.newTask(.export, of: name, request, call, at: now)
+        task.tableID = record.tableID
+        task.archive = record.id
+        task.spec = task.spec.adding([
+            "source": ["region": .string(call.region), "moment": .nanoseconds(exportTime)],
+            "exportArn": .string(task.arn), "tableArn": .string(table.text("TableArn")),
+            "tableId": .string(record.tableID), "startTime": .nanoseconds(task.startedAt),
         ])
-        work.description["ExportTime"] = since == nil ? .seconds(moment) : nil
+        task.description["ExportTime"] = since == nil ? .seconds(exportTime) : nil
         if let since {
-            let view = request["IncrementalExportSpecification"]?.given("ExportViewType")
-            work.order["since"] = .nanoseconds(since)
-            work.description["IncrementalExportSpecification"] = [
-                "ExportFromTime": .seconds(since), "ExportToTime": .seconds(moment),
+            let view = request["IncrementalExportSpecification"]?.nonNull("ExportViewType")
+            task.spec["since"] = .nanoseconds(since)
+            task.description["IncrementalExportSpecification"] = [
+                "ExportFromTime": .seconds(since), "ExportToTime": .seconds(exportTime),
                 "ExportViewType": view ?? "NEW_AND_OLD_IMAGES",
             ]
         }
-        self.works.add(work)
-        return self.exported(work)
+        self.tasks.add(task)
+        return self.exportDescription(task)
     }
 
-    private static func badTime(_ message: String) -> CallStep {
-        .refusal("InvalidExportTimeException", message)
+    private static func invalidExportTime(_ message: String) -> BackupCallStep {
+        .rejection("InvalidExportTimeException", message)
     }
 
-    /// The times that a request gives, held against all but the window.
-    private func period(of request: JSONValue, _ table: JSONValue, at now: WallTime)
-        throws(CallStep) -> (from: WallTime?, to: WallTime?)
+    /// Validates a request's export times against every rule except the PITR window.
+    private func exportPeriod(of request: JSONValue, _ table: JSONValue, at now: WallTime)
+        throws(BackupCallStep) -> (from: WallTime?, to: WallTime?)
     {
-        let birth = table["CreationDateTime"]?.clientTime?.rounded(downTo: .seconds(1)) ?? .zero
+        let createdAt = table["CreationDateTime"]?.clientTime?.rounded(downTo: .seconds(1)) ?? .zero
         let period = request["IncrementalExportSpecification"]
         let time = request["ExportTime"]?.clientTime
         guard let from = period?["ExportFromTime"]?.clientTime else {
-            // The earliest moment that clients are told may lie a little ahead.
-            if let time, time < birth || time > now.after(.milliseconds(1)) {
-                throw Self.badTime("Export Time is invalid")
+            // The earliest restore time reported to clients may be slightly in the future.
+            if let time, time < createdAt || time > now.after(.milliseconds(1)) {
+                throw Self.invalidExportTime("Export Time is invalid")
             }
             return (nil, time)
         }
         let given = period?["ExportToTime"]?.clientTime ?? time
         guard time == nil || time == given else {
-            throw Self.badTime("ExportTime differs from ExportToTime; specify only one of them")
+            throw Self.invalidExportTime("ExportTime differs from ExportToTime; specify only one of them")
         }
         let to = given ?? now
         let (subject, between) = (
@@ -83,8 +83,8 @@ extension Backups {
             "Difference between export period from time and export period to time is"
         )
         let least = self.settings.exportPeriod / .seconds(1)
-        let fault: String? =
-            if from < birth {
+        let problem: String? =
+            if from < createdAt {
                 "\(subject) from time cannot be less than the table creation time : \(from.iso)"
             } else if to > now {
                 "\(subject) to time cannot be greater than the current time : \(to.iso)"
@@ -99,41 +99,41 @@ extension Backups {
             } else {
                 nil
             }
-        if let fault { throw Self.badTime(fault) }
+        if let problem { throw Self.invalidExportTime(problem) }
         return (from, given)
     }
 
-    private func exported(_ work: Work) -> JSONValue {
-        let counts = work.reason == nil ? "ExportManifest ItemCount BilledSizeBytes" : ""
+    private func exportDescription(_ task: BackupTask) -> JSONValue {
+        let counts = task.failureReason == nil ? "ExportManifest ItemCount BilledSizeBytes" : ""
         let own: JSONValue = [
-            "ExportArn": .string(work.arn), "ExportStatus": work.status,
-            "TableId": .text(work.tableID),
+            "ExportArn": .string(task.arn), "ExportStatus": task.status,
+            "TableId": .text(task.tableID),
         ]
-        return ["ExportDescription": own.adding(self.description(of: work, counts: counts))]
+        return ["ExportDescription": own.adding(self.description(of: task, counts: counts))]
     }
 
-    func describeExport(_ call: BackupCall) throws(CallStep) -> JSONValue {
-        guard let work = self.work(.export, named: "ExportArn", call) else {
+    func describeExport(_ call: BackupCall) throws(BackupCallStep) -> JSONValue {
+        guard let task = self.findTask(.export, named: "ExportArn", call) else {
             let arn = call.input.text("ExportArn")
             let reason =
                 ARN.region(arn) == call.region ? "Export not found: \(arn)" : "Invalid export arn"
-            throw .refusal("ExportNotFoundException", "Export not found: " + reason)
+            throw .rejection("ExportNotFoundException", "Export not found: " + reason)
         }
-        return self.exported(work)
+        return self.exportDescription(task)
     }
 
-    /// With a table, only the exports of the one that has its name now.
-    func listExports(_ call: BackupCall) throws(CallStep) -> JSONValue {
+    /// Lists exports; a table filter excludes earlier tables that had the same name.
+    func listExports(_ call: BackupCall) throws(BackupCallStep) -> JSONValue {
         var table: String?
         if let arn = call.input["TableArn"]?.string {
-            table = try call.table(arn)?.text("TableId") ?? ""
+            table = try call.describeTable(arn)?.text("TableId") ?? ""
         }
-        let size = call.input.size("MaxResults") ?? 25
-        return try self.page("ExportSummaries", of: .export, call, size: size) { work in
-            guard table == nil || table == work.tableID else { return nil }
+        let size = call.input.boundedCount("MaxResults") ?? 25
+        return try self.page("ExportSummaries", of: .export, call, size: size) { task in
+            guard table == nil || table == task.tableID else { return nil }
             return [
-                "ExportArn": .string(work.arn), "ExportStatus": work.status,
-                "ExportType": work.description["ExportType"] ?? "FULL_EXPORT",
+                "ExportArn": .string(task.arn), "ExportStatus": task.status,
+                "ExportType": task.description["ExportType"] ?? "FULL_EXPORT",
             ]
         }
     }

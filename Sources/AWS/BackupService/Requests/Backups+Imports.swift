@@ -3,73 +3,73 @@ import Primitives
 
 /// Imports: always into a new table.
 extension Backups {
-    mutating func importTable(_ call: inout BackupCall, at now: WallTime) throws(CallStep)
+    mutating func importTable(_ call: inout BackupCall, at now: WallTime) throws(BackupCallStep)
         -> JSONValue
     {
-        if call.made == nil {
-            var request = call.input.only(
+        if call.createdID == nil {
+            var request = call.input.selecting(
                 "ClientToken S3BucketSource InputFormat InputFormatOptions InputCompressionType"
             ).adding(["InputCompressionType": "NONE"])
-            let creation = (call.input["TableCreationParameters"] ?? [:]).only(
+            let creation = (call.input["TableCreationParameters"] ?? [:]).selecting(
                 "TableName AttributeDefinitions KeySchema BillingMode ProvisionedThroughput "
                     + "OnDemandThroughput SSESpecification GlobalSecondaryIndexes VectorIndexes"
             )
             request["TableCreationParameters"] = creation
-            request["S3BucketSource"] = request["S3BucketSource"]?.withOwner
-            let conflict = CallStep.refusal(
+            request["S3BucketSource"] = request["S3BucketSource"]?.withDefaultOwner
+            let conflict = BackupCallStep.rejection(
                 "ImportConflictException",
                 "Import conflict: Duplicate request detected with conflicting parameters"
             )
-            if let work = try self.earlier(.import, request, call, conflict: conflict) {
-                if work.isOpening { try call.wait(at: now) }
-                return ["ImportTableDescription": self.imported(work)]
+            if let task = try self.taskWithSameToken(.import, request, call, conflict: conflict) {
+                if task.isCreatingTable { try call.wait(at: now) }
+                return ["ImportTableDescription": self.importDescription(task)]
             }
-            try self.checkRoom(for: .import, call, BackupLimits.importsMax)
-            var work = try self.newWork(
+            try self.checkConcurrencyLimit(for: .import, call, BackupLimits.importsMax)
+            var task = try self.newTask(
                 .import,
                 of: creation.text("TableName"),
                 request,
                 call,
                 at: now
             )
-            work.creation = creation.adding(["Load": .string(String(work.id))])
-            work.origin = request["S3BucketSource"]?.place
-            self.works.add(work)
-            call.made = work.id
+            task.creation = creation.adding(["Load": .string(String(task.id))])
+            task.origin = request["S3BucketSource"]?.s3URL
+            self.tasks.add(task)
+            call.createdID = task.id
         }
-        let answer = try self.makeTable(for: call, at: now)
-        guard let work = call.made.flatMap({ self.works[$0] }) else {
-            throw .reply(status: 400, answer)
+        let response = try self.createTargetTable(for: call, at: now)
+        guard let task = call.createdID.flatMap({ self.tasks[$0] }) else {
+            throw .reply(status: 400, response)
         }
-        return ["ImportTableDescription": self.imported(work)]
+        return ["ImportTableDescription": self.importDescription(task)]
     }
 
-    private func imported(_ work: Work) -> JSONValue {
-        let group = "arn:aws:logs:\(work.region):\(OwnAccount.id):log-group:/aws-dynamodb/imports:*"
+    private func importDescription(_ task: BackupTask) -> JSONValue {
+        let group = "arn:aws:logs:\(task.region):\(OwnAccount.id):log-group:/aws-dynamodb/imports:*"
         var own: JSONValue = [
-            "ImportArn": .string(work.arn), "ImportStatus": work.status,
-            "TableArn": .string(ARN.of("table/" + work.table, in: work.region)),
+            "ImportArn": .string(task.arn), "ImportStatus": task.status,
+            "TableArn": .string(ARN.make("table/" + task.table, in: task.region)),
             "CloudWatchLogGroupArn": .string(group),
         ]
-        own["TableId"] = work.tableID.map { .string($0) }
+        own["TableId"] = task.tableID.map { .string($0) }
         let counts = "ProcessedSizeBytes ProcessedItemCount ImportedItemCount ErrorCount"
-        return own.adding(self.description(of: work, counts: counts))
+        return own.adding(self.description(of: task, counts: counts))
             .adding(["ProcessedItemCount": 0, "ImportedItemCount": 0, "ErrorCount": 0])
     }
 
-    func describeImport(_ call: BackupCall) throws(CallStep) -> JSONValue {
-        guard let work = self.work(.import, named: "ImportArn", call) else {
+    func describeImport(_ call: BackupCall) throws(BackupCallStep) -> JSONValue {
+        guard let task = self.findTask(.import, named: "ImportArn", call) else {
             let arn = call.input.text("ImportArn")
-            throw .refusal("ImportNotFoundException", "Import not found: \(arn)")
+            throw .rejection("ImportNotFoundException", "Import not found: \(arn)")
         }
-        return ["ImportTableDescription": self.imported(work)]
+        return ["ImportTableDescription": self.importDescription(task)]
     }
 
-    func listImports(_ call: BackupCall) throws(CallStep) -> JSONValue {
-        let table = call.input.given("TableArn")
-        let size = call.input.size("PageSize") ?? 25
-        return try self.page("ImportSummaryList", of: .import, call, size: size) { work in
-            let summary = self.imported(work).only(
+    func listImports(_ call: BackupCall) throws(BackupCallStep) -> JSONValue {
+        let table = call.input.nonNull("TableArn")
+        let size = call.input.boundedCount("PageSize") ?? 25
+        return try self.page("ImportSummaryList", of: .import, call, size: size) { task in
+            let summary = self.importDescription(task).selecting(
                 "ImportArn ImportStatus TableArn S3BucketSource CloudWatchLogGroupArn InputFormat "
                     + "StartTime EndTime"
             )
@@ -79,9 +79,9 @@ extension Backups {
 }
 
 extension JSONValue {
-    /// A place in S3 with the owner that goes without saying.
-    var withOwner: JSONValue { self.canonical.adding(["S3BucketOwner": .string(OwnAccount.id)]) }
+    /// This S3 location, with the bucket owner defaulting to the cluster's account.
+    var withDefaultOwner: JSONValue { self.canonical.adding(["S3BucketOwner": .string(OwnAccount.id)]) }
 
-    /// A place in S3, for people.
-    var place: String { "s3://\(self.text("S3Bucket"))/\(self.text("S3KeyPrefix"))" }
+    /// This S3 location as a URL for display.
+    var s3URL: String { "s3://\(self.text("S3Bucket"))/\(self.text("S3KeyPrefix"))" }
 }

@@ -4,63 +4,63 @@ import Primitives
 
 /// Continuous backups.
 extension Backups {
-    /// Answers when the window has begun.
-    mutating func updateRecovery(_ call: inout BackupCall, at now: WallTime) throws(CallStep)
+    /// Enables or disables PITR; when enabling, it responds once the recovery window has started.
+    mutating func updateRecovery(_ call: inout BackupCall, at now: WallTime) throws(BackupCallStep)
         -> JSONValue
     {
         let table = try call.namedTable()
         let name = table.text("TableName")
-        let wish = call.input["PointInTimeRecoverySpecification"] ?? [:]
-        guard wish["PointInTimeRecoveryEnabled"] == true else {
-            if let record = self.archives.live(of: table, in: call.region) {
-                self.archives.keep(record.id, days: nil, at: now)
+        let specification = call.input["PointInTimeRecoverySpecification"] ?? [:]
+        guard specification["PointInTimeRecoveryEnabled"] == true else {
+            if let record = self.archives.activeArchive(of: table, in: call.region) {
+                self.archives.setRetention(record.id, days: nil, at: now)
             }
-            return Self.recovery(nil, at: now)
+            return Self.recoveryDescription(nil, at: now)
         }
-        guard table["TableStatus"] != "DELETING" else { throw .noTable(name) }
+        guard table["TableStatus"] != "DELETING" else { throw .tableNotFound(name) }
         guard table["TableStatus"] != "CREATING" else {
-            throw .refusal(
+            throw .rejection(
                 "ContinuousBackupsUnavailableException",
                 "Backups are being enabled for the table: \(name). Please retry later"
             )
         }
-        if call.made == nil {
+        if call.createdID == nil {
             let fresh = self.newID(at: now)
             let id = self.archives.open(for: table, in: call.region, or: fresh)
-            let days = wish.size("RecoveryPeriodInDays").map { UInt64($0) }
-            self.archives.keep(id, days: days ?? BackupLimits.recoveryDays, at: now)
-            call.made = id
+            let days = specification.boundedCount("RecoveryPeriodInDays").map { UInt64($0) }
+            self.archives.setRetention(id, days: days ?? BackupLimits.recoveryDays, at: now)
+            call.createdID = id
         }
-        let record = self.archives.live(of: table, in: call.region)
+        let record = self.archives.activeArchive(of: table, in: call.region)
         if let record, record.isContinuous, record.since == nil {
-            if let text = self.archives.refusal(of: record.id) {
-                self.archives.keep(record.id, days: nil, at: now)
-                throw .refusal("ValidationException", text)
+            if let text = self.archives.rejection(of: record.id) {
+                self.archives.setRetention(record.id, days: nil, at: now)
+                throw .rejection("ValidationException", text)
             }
             try call.wait(at: now)
         }
-        return Self.recovery(record, at: now)
+        return Self.recoveryDescription(record, at: now)
     }
 
-    mutating func describeRecovery(_ call: BackupCall, at now: WallTime) throws(CallStep)
+    mutating func describeRecovery(_ call: BackupCall, at now: WallTime) throws(BackupCallStep)
         -> JSONValue
     {
-        let record = self.archives.live(of: try call.namedTable(), in: call.region)
-        if let record { try self.survey(record, for: call, at: now) }
-        return Self.recovery(record, at: now)
+        let record = self.archives.activeArchive(of: try call.namedTable(), in: call.region)
+        if let record { try self.awaitInspection(record, for: call, at: now) }
+        return Self.recoveryDescription(record, at: now)
     }
 
-    /// Waits until the window of an archive is known as it was when a call began.
-    mutating func survey(_ record: ArchiveRecord, for call: BackupCall, at now: WallTime)
-        throws(CallStep)
+    /// Waits until the archive's window has been inspected since the call began.
+    mutating func awaitInspection(_ record: ArchiveRecord, for call: BackupCall, at now: WallTime)
+        throws(BackupCallStep)
     {
-        guard record.since != nil, !self.archives.survey(record.id, since: call.beganAt) else {
+        guard record.since != nil, !self.archives.ensureInspected(record.id, since: call.beganAt) else {
             return
         }
         try call.wait(at: now)
     }
 
-    private static func recovery(_ record: ArchiveRecord?, at now: WallTime) -> JSONValue {
+    private static func recoveryDescription(_ record: ArchiveRecord?, at now: WallTime) -> JSONValue {
         var recovery: JSONValue = [
             "PointInTimeRecoveryStatus": record?.days == nil ? "DISABLED" : "ENABLED"
         ]
@@ -71,7 +71,7 @@ extension Backups {
         }
         return [
             "ContinuousBackupsDescription": [
-                // Of every table; what can be switched off is the recovery to a point in time.
+                // This is ENABLED for every table; only PITR can be disabled.
                 "ContinuousBackupsStatus": "ENABLED", "PointInTimeRecoveryDescription": recovery,
             ]
         ]
@@ -79,14 +79,14 @@ extension Backups {
 }
 
 extension ClosedRange<WallTime> {
-    /// The moment of this window that a client means; nil if there is none.
+    /// Maps a client's time to a restore time in this window, or returns nil if it is outside.
     ///
-    /// Some SDKs send whole seconds, and those of the earliest moment stand for it.
-    func moment(for time: WallTime) -> WallTime? {
+    /// Some SDKs truncate to seconds, so the truncated start of the window is also accepted.
+    func restoreTime(for time: WallTime) -> WallTime? {
         if self.contains(time) { return time }
         return time == self.lowerBound.rounded(downTo: .seconds(1)) ? self.lowerBound : nil
     }
 
-    /// Up to a time, as far as leaders that live can make it reach.
+    /// Extends the window to `time`, up to which live leaders can still archive changes.
     func extended(to time: WallTime) -> Self { self.lowerBound...Swift.max(self.upperBound, time) }
 }

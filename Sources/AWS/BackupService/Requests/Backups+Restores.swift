@@ -2,12 +2,12 @@ import AWSProtocols
 import JSON
 import Primitives
 
-/// Restores: always into a new table, of the region that is asked.
+/// Restores, which always create a new table in the region that receives the request.
 extension Backups {
-    mutating func restoreFromBackup(_ call: inout BackupCall, at now: WallTime) throws(CallStep)
+    mutating func restoreFromBackup(_ call: inout BackupCall, at now: WallTime) throws(BackupCallStep)
         -> JSONValue
     {
-        if call.made == nil {
+        if call.createdID == nil {
             let region = try Self.sourceRegion(of: call, "BackupArn")
             let backup = try self.backup(of: call, in: region)
             let summary: JSONValue = [
@@ -15,44 +15,45 @@ extension Backups {
                 "SourceTableArn": .string(backup.table.text("TableArn")),
                 "RestoreDateTime": .seconds(backup.createdAt),
             ]
-            var work = try self.newRestore(call, of: backup.table, summary, at: now)
-            try self.checkFree(backup, call, "restore another table", at: now)
-            work.backup = backup.id
-            work.origin = backup.arn
-            work.order["source"] = [
+            var task = try self.newRestore(call, of: backup.table, summary, at: now)
+            try self.checkNotInUse(backup, call, "restore another table", at: now)
+            task.backup = backup.id
+            task.origin = backup.arn
+            task.spec["source"] = [
                 "region": .string(region), "moment": backup.copy?["moment"] ?? .null,
             ]
-            self.works.add(work)
-            call.made = work.id
+            self.tasks.add(task)
+            call.createdID = task.id
         }
-        return try self.restored(call, at: now)
+        return try self.createRestoreTarget(call, at: now)
     }
 
-    mutating func restoreToPointInTime(_ call: inout BackupCall, at now: WallTime) throws(CallStep)
+    mutating func restoreToPointInTime(_ call: inout BackupCall, at now: WallTime) throws(BackupCallStep)
         -> JSONValue
     {
-        guard call.made == nil else { return try self.restored(call, at: now) }
+        guard call.createdID == nil else { return try self.createRestoreTarget(call, at: now) }
         let region = try Self.sourceRegion(of: call, "SourceTableArn")
         let name = ARN.table(
             call.input["SourceTableArn"]?.string ?? call.input.text("SourceTableName")
         )
-        guard self.settings.regions.contains(region) else { throw .noTable(name) }
-        let answer = try call.answer(to: NodeQuestion(describing: name, in: region))
-        let table = answer?["Table"]
-        if answer != nil, table == nil { throw .noTable(name) }
-        // Of a region that is down, what was last known stands.
-        let record = self.archives.live(in: region).last {
+        guard self.settings.regions.contains(region) else { throw .tableNotFound(name) }
+        let response = try call.nodeResponse(to: BackupNodeRequest(describing: name, in: region))
+        let table = response?["Table"]
+        if response != nil, table == nil { throw .tableNotFound(name) }
+        // If the source region is down, use its last known state.
+        let record = self.archives.activeArchives(in: region).last {
             $0.name == name && (table == nil || table?.text("TableId") == $0.tableID)
         }
-        guard let record else { throw .noRecovery(name) }
-        if table == nil { try self.survey(record, for: call, at: now) }
-        guard let known = record.window(at: now) else { throw .noRecovery(name) }
-        // Unless it has just been looked at, the vault may have more than is known: the job tells.
-        let isFinal = table == nil && self.archives.survey(record.id, since: call.beganAt)
+        guard let record else { throw .pitrNotEnabled(name) }
+        if table == nil { try self.awaitInspection(record, for: call, at: now) }
+        guard let known = record.window(at: now) else { throw .pitrNotEnabled(name) }
+        // Unless it was just inspected, the archive may extend past the known window. The job
+        // checks that.
+        let isFinal = table == nil && self.archives.ensureInspected(record.id, since: call.beganAt)
         let window = isFinal ? known : known.extended(to: call.beganAt)
         let wanted = call.input["RestoreDateTime"]?.clientTime
-        guard let moment = window.moment(for: wanted ?? window.upperBound) else {
-            throw .refusal(
+        guard let restoreTime = window.restoreTime(for: wanted ?? window.upperBound) else {
+            throw .rejection(
                 "InvalidRestoreTimeException",
                 "RestoreDateTime '\(wanted?.iso ?? "")' must be within EarliestRestorableDateTime "
                     + "'\(window.lowerBound.iso)' and LatestRestorableDateTime "
@@ -61,25 +62,25 @@ extension Backups {
         }
         let arn = record.table.text("TableArn")
         let summary: JSONValue = [
-            "SourceTableArn": .string(arn), "RestoreDateTime": .seconds(moment),
+            "SourceTableArn": .string(arn), "RestoreDateTime": .seconds(restoreTime),
         ]
-        var work = try self.newRestore(call, of: table ?? record.table, summary, at: now)
-        var source: JSONValue = ["region": .string(region), "moment": .nanoseconds(moment)]
+        var task = try self.newRestore(call, of: table ?? record.table, summary, at: now)
+        var source: JSONValue = ["region": .string(region), "moment": .nanoseconds(restoreTime)]
         if wanted == nil { source["orEarlier"] = true }
-        work.archive = record.id
-        work.origin = arn
-        work.order["source"] = source
-        self.works.add(work)
-        call.made = work.id
-        return try self.restored(call, at: now)
+        task.archive = record.id
+        task.origin = arn
+        task.spec["source"] = source
+        self.tasks.add(task)
+        call.createdID = task.id
+        return try self.createRestoreTarget(call, at: now)
     }
 
-    private static func sourceRegion(of call: BackupCall, _ member: String) throws(CallStep)
+    private static func sourceRegion(of call: BackupCall, _ member: String) throws(BackupCallStep)
         -> String
     {
         let region = ARN.region(call.input.text(member)) ?? call.region
-        guard region == call.region || call.input.given("SSESpecificationOverride") != nil else {
-            throw .request("sseSpecificationOverride must be provided for cross-region restores")
+        guard region == call.region || call.input.nonNull("SSESpecificationOverride") != nil else {
+            throw .invalidRequest("sseSpecificationOverride must be provided for cross-region restores")
         }
         return region
     }
@@ -89,41 +90,41 @@ extension Backups {
         of table: JSONValue,
         _ summary: JSONValue,
         at now: WallTime
-    ) throws(CallStep) -> Work {
+    ) throws(BackupCallStep) -> BackupTask {
         try self.checkKey(of: table, at: now)
-        var creation = try TableDefinition(table).creation(for: call.input)
+        var creation = try RestoredTableDefinition(table).createTableInput(for: call.input)
         let name = call.input.text("TargetTableName")
-        if let taken = try call.table(name) {
-            guard let other = taken["RestoreSummary"] else { throw Self.exists(name) }
+        if let taken = try call.describeTable(name) {
+            guard let other = taken["RestoreSummary"] else { throw Self.tableAlreadyExists(name) }
             let source = other["SourceBackupArn"]?.string.map { "backup: " + $0 }
-            throw .refusal(
+            throw .rejection(
                 "TableInUseException",
                 "Table: \(name) is already being restored from "
                     + (source ?? "table: " + other.text("SourceTableArn"))
             )
         }
-        try self.checkRoom(for: .restore, call, BackupLimits.restoresMax)
+        try self.checkConcurrencyLimit(for: .restore, call, BackupLimits.restoresMax)
         let id = self.newID(at: now)
-        let arn = ARN.of("table/" + name, in: call.region)
-        var work = Work(id: id, kind: .restore, region: call.region, table: name, arn: arn)
+        let arn = ARN.make("table/" + name, in: call.region)
+        var task = BackupTask(id: id, kind: .restore, region: call.region, table: name, arn: arn)
         creation["Load"] = .string(String(id))
         creation["RestoreSummary"] = summary
-        work.creation = creation
-        return work
+        task.creation = creation
+        return task
     }
 
-    private static func exists(_ name: String) -> CallStep {
-        .refusal("TableAlreadyExistsException", "Table already exists: \(name)")
+    private static func tableAlreadyExists(_ name: String) -> BackupCallStep {
+        .rejection("TableAlreadyExistsException", "Table already exists: \(name)")
     }
 
-    private mutating func restored(_ call: BackupCall, at now: WallTime) throws(CallStep)
+    private mutating func createRestoreTarget(_ call: BackupCall, at now: WallTime) throws(BackupCallStep)
         -> JSONValue
     {
-        let answer = try self.makeTable(for: call, at: now)
-        guard answer.errorName != "ResourceInUseException" else {
-            throw Self.exists(call.input.text("TargetTableName"))
+        let response = try self.createTargetTable(for: call, at: now)
+        guard response.errorName != "ResourceInUseException" else {
+            throw Self.tableAlreadyExists(call.input.text("TargetTableName"))
         }
-        guard answer.errorName == nil else { throw .reply(status: 400, answer) }
-        return answer
+        guard response.errorName == nil else { throw .reply(status: 400, response) }
+        return response
     }
 }

@@ -2,52 +2,52 @@ public import AWSProtocols
 public import JSON
 
 extension AlarmDefinition {
-    /// What the service has and Atoll has not: an alarm that passed over it would say something
-    /// else than in production.
-    private static let absent = [
+    /// CloudWatch features that Atoll rejects, because ignoring them would make alarms behave
+    /// differently than in production.
+    private static let unsupportedMembers = [
         ("ThresholdMetricId", "anomaly detection"), ("EvaluationCriteria", "PromQL"),
         ("WarmUpConfiguration", "warm-up periods"), ("ActionsSuppressor", "suppressor alarms"),
     ]
 
-    /// Reads the input of `PutMetricAlarm`, in which any period from a second on will do.
+    /// Parses `PutMetricAlarm` input, allowing any period of at least one second.
     public init(json: JSONValue) throws(ServiceFailure) {
-        try self.init(Input(json), isComposite: false)
-        try self.check()
-        try self.checkReach()
+        try self.init(CloudWatchInput(json), isComposite: false)
+        try self.validate()
+        try self.checkRetention()
     }
 
-    init(_ input: Input, isComposite: Bool) throws(ServiceFailure) {
-        for (member, feature) in Self.absent where input.has(member) {
+    init(_ input: CloudWatchInput, isComposite: Bool) throws(ServiceFailure) {
+        for (member, feature) in Self.unsupportedMembers where input.has(member) {
             throw .validation("Atoll has no \(feature): leave out \(member).")
         }
-        let name = try input.neededText("AlarmName")
-        self.init(name: name, source: isComposite ? try Self.rule(input) : try Self.source(input))
+        let name = try input.requiredText("AlarmName")
+        self.init(name: name, source: isComposite ? try Self.parseRule(input) : try Self.parseSource(input))
         self.description = try input.text("AlarmDescription", 0...1_024)
         self.actionsEnabled = try input.flag("ActionsEnabled") ?? true
-        self.okActions = try input.texts("OKActions", most: 5, 1...1_024)
-        self.alarmActions = try input.texts("AlarmActions", most: 5, 1...1_024)
+        self.okActions = try input.texts("OKActions", limit: 5, 1...1_024)
+        self.alarmActions = try input.texts("AlarmActions", limit: 5, 1...1_024)
         self.insufficientDataActions = try input.texts(
             "InsufficientDataActions",
-            most: 5,
+            limit: 5,
             1...1_024
         )
         guard !isComposite else { return }
         if try input.structure("EvaluationWindow")?.has("WallClockWindow") == true {
             throw .validation("Atoll has only sliding windows: leave out EvaluationWindow.")
         }
-        self.evaluationPeriods = try input.neededCount("EvaluationPeriods")
+        self.evaluationPeriods = try input.requiredCount("EvaluationPeriods")
         self.datapointsToAlarm = try input.count("DatapointsToAlarm")
-        self.threshold = try input.neededNumber("Threshold")
+        self.threshold = try input.requiredNumber("Threshold")
         let comparison = try input.choice("ComparisonOperator", Comparison.self)
-        self.comparison = try input.need("ComparisonOperator", comparison)
+        self.comparison = try input.require("ComparisonOperator", comparison)
         let treatments = MissingData.allCases.map(\.rawValue)
-        self.missingData = try Self.word("TreatMissingData", of: treatments, input)
+        self.missingData = try Self.parseOption("TreatMissingData", of: treatments, input)
             .flatMap { MissingData(rawValue: $0) }
         let lowSampleCount = "EvaluateLowSampleCountPercentile"
-        self.lowSampleCount = try Self.word(lowSampleCount, of: ["evaluate", "ignore"], input)
+        self.lowSampleCount = try Self.parseOption(lowSampleCount, of: ["evaluate", "ignore"], input)
     }
 
-    private static func word(_ name: String, of known: [String], _ input: Input)
+    private static func parseOption(_ name: String, of known: [String], _ input: CloudWatchInput)
         throws(ServiceFailure) -> String?
     {
         guard let word = try input.text(name) else { return nil }
@@ -58,8 +58,8 @@ extension AlarmDefinition {
         )
     }
 
-    private static func rule(_ input: Input) throws(ServiceFailure) -> Source {
-        let text = try input.neededText("AlarmRule", 1...10_240)
+    private static func parseRule(_ input: CloudWatchInput) throws(ServiceFailure) -> Source {
+        let text = try input.requiredText("AlarmRule", 1...10_240)
         do throws(MathError) {
             return .rule(try AlarmRule(text))
         } catch {
@@ -67,22 +67,22 @@ extension AlarmDefinition {
         }
     }
 
-    private static func source(_ input: Input) throws(ServiceFailure) -> Source {
-        let queries = try input.queries("Metrics", most: 20)
+    private static func parseSource(_ input: CloudWatchInput) throws(ServiceFailure) -> Source {
+        let queries = try input.queries("Metrics", limit: 20)
         guard queries.isEmpty == input.has("MetricName") else {
             throw .validation("Exactly one of MetricName and Metrics must be specified.")
         }
         guard queries.isEmpty else { return .queries(queries) }
         let stat = MetricStat(
             metric: try input.metric(),
-            statistic: try input.need("Statistic", try input.eitherStatistic()),
-            period: try input.neededCount("Period"),
+            statistic: try input.require("Statistic", try input.alarmStatistic()),
+            period: try input.requiredCount("Period"),
             unit: try input.unit()
         )
         return .stat(stat)
     }
 
-    /// The input that would make it.
+    /// The API input that would recreate this alarm.
     var json: JSONValue {
         var json: JSONValue = [
             "AlarmName": .string(self.name), "ActionsEnabled": .bool(self.actionsEnabled),
@@ -115,7 +115,7 @@ extension AlarmDefinition {
 }
 
 extension Alarm {
-    /// As `DescribeAlarms` tells it.
+    /// The alarm as `DescribeAlarms` returns it.
     public var json: JSONValue {
         var json = self.definition.json
         json["AlarmArn"] = .string(self.arn)

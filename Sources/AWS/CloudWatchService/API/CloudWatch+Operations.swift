@@ -2,7 +2,7 @@ public import AWSProtocols
 public import JSON
 public import Primitives
 
-/// CloudWatch's API, whatever protocol it is asked in.
+/// CloudWatch's API, independent of the wire protocol.
 extension CloudWatch {
     public static let model = ServiceModel(
         namespace: "com.amazonaws.cloudwatch",
@@ -42,7 +42,7 @@ extension CloudWatch {
         case listTagsForResource = "ListTagsForResource"
     }
 
-    /// Input and output are as the JSON protocol has them.
+    /// Executes an operation, with input and output in the JSON protocol's format.
     public mutating func perform(_ name: String, _ json: JSONValue, at now: WallTime)
         throws(ServiceFailure) -> JSONValue
     {
@@ -54,24 +54,24 @@ extension CloudWatch {
                     + "and those of dashboards and Contributor Insights."
             )
         }
-        let input = Input(json)
+        let input = CloudWatchInput(json)
         switch operation {
-        case .listMetrics: return try self.store.list(input, now: now.epochSecond)
-        case .getMetricData: return try self.store.data(input)
-        case .getMetricStatistics: return try self.store.statistics(input)
-        case .describeAlarms: return try self.board.describe(input)
-        case .describeAlarmsForMetric: return try self.board.describeForMetric(input)
-        case .describeAlarmHistory: return try self.board.history.describe(input)
-        case .listTagsForResource: return ["Tags": .tags(try self.board.tagged(input).tags)]
+        case .listMetrics: return try self.store.listMetrics(input, now: now.epochSecond)
+        case .getMetricData: return try self.store.getMetricData(input)
+        case .getMetricStatistics: return try self.store.getMetricStatistics(input)
+        case .describeAlarms: return try self.registry.describe(input)
+        case .describeAlarmsForMetric: return try self.registry.describeForMetric(input)
+        case .describeAlarmHistory: return try self.registry.history.describe(input)
+        case .listTagsForResource: return ["Tags": .tags(try self.registry.alarmByResourceARN(input).tags)]
         case .putMetricData: try self.store.put(input, now: now.epochSecond)
-        case .putMetricAlarm: try self.board.putMetricAlarm(input, at: now)
-        case .putCompositeAlarm: try self.board.putCompositeAlarm(input, at: now)
-        case .deleteAlarms: try self.board.deleteAlarms(input, at: now)
-        case .enableAlarmActions: try self.board.setActions(input, enabled: true, at: now)
-        case .disableAlarmActions: try self.board.setActions(input, enabled: false, at: now)
-        case .setAlarmState: try self.board.setAlarmState(input, at: now)
-        case .tagResource: try self.board.tag(input)
-        case .untagResource: try self.board.untag(input)
+        case .putMetricAlarm: try self.registry.putMetricAlarm(input, at: now)
+        case .putCompositeAlarm: try self.registry.putCompositeAlarm(input, at: now)
+        case .deleteAlarms: try self.registry.deleteAlarms(input, at: now)
+        case .enableAlarmActions: try self.registry.setActions(input, enabled: true, at: now)
+        case .disableAlarmActions: try self.registry.setActions(input, enabled: false, at: now)
+        case .setAlarmState: try self.registry.setAlarmState(input, at: now)
+        case .tagResource: try self.registry.tag(input)
+        case .untagResource: try self.registry.untag(input)
         }
         return [:]
     }

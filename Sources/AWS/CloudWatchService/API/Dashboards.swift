@@ -2,7 +2,7 @@ public import AWSProtocols
 public import JSON
 public import Primitives
 
-/// The dashboards of the account, which are the same in all regions: kept and told, never drawn.
+/// The account's CloudWatch dashboards, which are global and are stored but never rendered.
 public struct Dashboards: Sendable {
     private struct Dashboard: Sendable {
         var body: String
@@ -13,12 +13,12 @@ public struct Dashboards: Sendable {
     private static let arnPrefix = "arn:aws:cloudwatch::\(OwnAccount.id):dashboard/"
 
     private var all: [String: Dashboard] = [:]
-    /// Rises whenever ``definitions`` change.
+    /// A counter that increases whenever ``definitions`` changes.
     public private(set) var revision = 0
 
     public init() {}
 
-    /// Each as the input of `PutDashboard` that would make it.
+    /// The `PutDashboard` inputs that would recreate all dashboards.
     public var definitions: JSONValue {
         .array(
             self.all.sorted { $0.key < $1.key }
@@ -31,17 +31,17 @@ public struct Dashboards: Sendable {
         )
     }
 
-    /// Nil for a call that is not about dashboards.
+    /// Executes a dashboard operation, or returns nil for any other call.
     public mutating func perform(_ operation: String, _ json: JSONValue, at now: WallTime)
         throws(ServiceFailure) -> JSONValue?
     {
-        let input = Input(json)
+        let input = CloudWatchInput(json)
         switch operation {
         case "PutDashboard":
             try self.put(input, at: now)
             return ["DashboardValidationMessages": []]
         case "GetDashboard":
-            let name = try input.neededText("DashboardName")
+            let name = try input.requiredText("DashboardName")
             guard let dashboard = self.all[name] else {
                 let message = "Dashboard \(name) does not exist"
                 throw ServiceFailure("ResourceNotFound", message, status: 404)
@@ -52,7 +52,7 @@ public struct Dashboards: Sendable {
             ]
         case "ListDashboards": return try self.list(input)
         case "DeleteDashboards":
-            for name in try input.texts("DashboardNames", most: 100) { self.all[name] = nil }
+            for name in try input.texts("DashboardNames", limit: 100) { self.all[name] = nil }
             self.revision += 1
             return [:]
         case "TagResource", "UntagResource", "ListTagsForResource":
@@ -61,12 +61,12 @@ public struct Dashboards: Sendable {
         }
     }
 
-    /// One that is there keeps its tags.
-    private mutating func put(_ input: Input, at now: WallTime) throws(ServiceFailure) {
-        let name = try input.neededText("DashboardName")
-        guard PlainName.isPlain(name, marks: "-_")
-        else { throw input.wrong("DashboardName", "may hold only letters, digits, - and _") }
-        let body = try input.neededText("DashboardBody", 1...Input.integerMax)
+    /// Creates or replaces a dashboard; an existing one keeps its tags.
+    private mutating func put(_ input: CloudWatchInput, at now: WallTime) throws(ServiceFailure) {
+        let name = try input.requiredText("DashboardName")
+        guard PlainName.isPlain(name, punctuation: "-_")
+        else { throw input.invalidParameter("DashboardName", "may hold only letters, digits, - and _") }
+        let body = try input.requiredText("DashboardBody", 1...CloudWatchInput.integerMax)
         guard (try? JSONValue(parsing: Array(body.utf8)))?.members != nil else {
             let message = "The field DashboardBody must be a valid JSON object"
             throw ServiceFailure("InvalidParameterInput", message)
@@ -82,7 +82,7 @@ public struct Dashboards: Sendable {
         self.revision += 1
     }
 
-    private func list(_ input: Input) throws(ServiceFailure) -> JSONValue {
+    private func list(_ input: CloudWatchInput) throws(ServiceFailure) -> JSONValue {
         let prefix = try input.text("DashboardNamePrefix", 0...255) ?? ""
         let found = self.all.filter { $0.key.hasPrefix(prefix) }.sorted { $0.key < $1.key }
         let entries = found.map { name, dashboard -> JSONValue in
@@ -95,17 +95,17 @@ public struct Dashboards: Sendable {
         return ["DashboardEntries": .array(entries)]
     }
 
-    /// Nil when the resource is none of the dashboards.
-    private mutating func performOnTags(_ operation: String, _ input: Input) throws(ServiceFailure)
+    /// Executes a tagging operation, or returns nil if the resource is not a known dashboard.
+    private mutating func performOnTags(_ operation: String, _ input: CloudWatchInput) throws(ServiceFailure)
         -> JSONValue?
     {
-        let arn = try input.neededText("ResourceARN", 1...1_024)
+        let arn = try input.requiredText("ResourceARN", 1...1_024)
         let name = String(arn.dropFirst(Self.arnPrefix.count))
         guard arn.hasPrefix(Self.arnPrefix), let tags = self.all[name]?.tags else { return nil }
         guard operation != "ListTagsForResource" else { return ["Tags": .tags(tags)] }
         let changed =
             operation == "TagResource"
-            ? try input.tags(addedTo: tags) : try input.tags(leftOf: tags)
+            ? try input.tags(addedTo: tags) : try input.tags(removedFrom: tags)
         self.all[name]?.tags = changed
         self.revision += 1
         return [:]

@@ -2,8 +2,8 @@ import AWSProtocols
 import JSON
 import Primitives
 
-/// The structures that several operations share, read.
-extension Input {
+/// Parsers for the structures that several operations share.
+extension CloudWatchInput {
     private static let units =
         ["Seconds", "Microseconds", "Milliseconds"] + sizes + ["Percent", "Count"]
         + sizes.map { $0 + "/Second" } + ["Count/Second", "None"]
@@ -17,15 +17,15 @@ extension Input {
     /// `MetricName` and `Dimensions`, and `Namespace` unless it is given.
     func metric(in namespace: String? = nil) throws(ServiceFailure) -> Metric {
         var dimensions: [String: String] = [:]
-        for dimension in try self.structures("Dimensions", most: 30) {
-            let name = try dimension.neededText("Name")
-            let value = try dimension.neededText("Value", 1...1_024)
+        for dimension in try self.structures("Dimensions", limit: 30) {
+            let name = try dimension.requiredText("Name")
+            let value = try dimension.requiredText("Value", 1...1_024)
             guard dimensions.updateValue(value, forKey: name) == nil else {
-                throw self.wrong("Dimensions", "must not name \(name) twice")
+                throw self.invalidParameter("Dimensions", "must not name \(name) twice")
             }
         }
-        let namespace = if let namespace { namespace } else { try self.neededText("Namespace") }
-        return Metric(namespace, try self.neededText("MetricName"), dimensions)
+        let namespace = if let namespace { namespace } else { try self.requiredText("Namespace") }
+        return Metric(namespace, try self.requiredText("MetricName"), dimensions)
     }
 
     func statistic(_ name: String) throws(ServiceFailure) -> Statistic? {
@@ -40,7 +40,7 @@ extension Input {
     }
 
     /// `Statistic` or `ExtendedStatistic`, of an alarm.
-    func eitherStatistic() throws(ServiceFailure) -> Statistic? {
+    func alarmStatistic() throws(ServiceFailure) -> Statistic? {
         let plain = try self.choice("Statistic", of: Statistic.plain.map(\.name))
         let extended = try self.statistic("ExtendedStatistic")
         guard plain == nil || extended == nil else {
@@ -51,13 +51,13 @@ extension Input {
 
     func tags() throws(ServiceFailure) -> [String: String] {
         var tags: [String: String] = [:]
-        for tag in try self.structures("Tags", most: MonitoringLimits.tagsMax) {
-            tags[try tag.neededText("Key", 1...128)] = try tag.neededText("Value", 0...256)
+        for tag in try self.structures("Tags", limit: MonitoringLimits.tagsMax) {
+            tags[try tag.requiredText("Key", 1...128)] = try tag.requiredText("Value", 0...256)
         }
         return tags
     }
 
-    /// What `TagResource` makes of a resource's tags.
+    /// Returns a resource's tags after `TagResource`.
     func tags(addedTo old: [String: String]) throws(ServiceFailure) -> [String: String] {
         let tags = old.merging(try self.tags()) { $1 }
         guard tags.count <= MonitoringLimits.tagsMax else {
@@ -66,16 +66,16 @@ extension Input {
         return tags
     }
 
-    /// What `UntagResource` leaves of them.
-    func tags(leftOf old: [String: String]) throws(ServiceFailure) -> [String: String] {
-        let keys = try self.texts("TagKeys", most: 200, 1...128)
+    /// Returns a resource's tags after `UntagResource`.
+    func tags(removedFrom old: [String: String]) throws(ServiceFailure) -> [String: String] {
+        let keys = try self.texts("TagKeys", limit: 200, 1...128)
         return old.filter { !keys.contains($0.key) }
     }
 
-    func queries(_ name: String, most: Int) throws(ServiceFailure) -> [DataQuery] {
-        var queries: [DataQuery] = []
-        for input in try self.structures(name, most: most) {
-            let query = try DataQuery(input)
+    func queries(_ name: String, limit: Int) throws(ServiceFailure) -> [MetricDataQuery] {
+        var queries: [MetricDataQuery] = []
+        for input in try self.structures(name, limit: limit) {
+            let query = try MetricDataQuery(input)
             guard !queries.contains(where: { $0.id == query.id }) else {
                 throw .validation("The values for parameter id in \(name) are not unique.")
             }
@@ -85,10 +85,10 @@ extension Input {
     }
 }
 
-extension DataQuery {
-    init(_ input: Input) throws(ServiceFailure) {
-        let id = try input.neededText("Id")
-        guard PlainName.isPlain(id, marks: "_"), id.first?.isLowercase == true else {
+extension MetricDataQuery {
+    init(_ input: CloudWatchInput) throws(ServiceFailure) {
+        let id = try input.requiredText("Id")
+        guard PlainName.isPlain(id, punctuation: "_"), id.first?.isLowercase == true else {
             throw .validation(
                 "The value \(id) for parameter \(input.path)Id is not matching the expected "
                     + "pattern ^[a-z][a-zA-Z0-9_]*$."
@@ -102,17 +102,17 @@ extension DataQuery {
         case (let stat?, nil):
             self.source = .stat(
                 MetricStat(
-                    metric: try stat.need("Metric", try stat.structure("Metric")).metric(),
-                    statistic: try stat.need("Stat", try stat.statistic("Stat")),
-                    period: try stat.neededCount("Period"),
+                    metric: try stat.require("Metric", try stat.structure("Metric")).metric(),
+                    statistic: try stat.require("Stat", try stat.statistic("Stat")),
+                    period: try stat.requiredCount("Period"),
                     unit: try stat.unit()
                 )
             )
         case (nil, let text?):
             do throws(MathError) {
-                self.source = .expression(text, try Formula(text))
+                self.source = .expression(text, try MetricMathExpression(text))
             } catch {
-                throw .expression(id, error.message)
+                throw .invalidExpression(id, error.message)
             }
         default:
             throw .validation(
@@ -155,6 +155,6 @@ extension Metric {
 extension JSONValue {
     static func strings(_ texts: [String]) -> JSONValue { .array(texts.map { .string($0) }) }
 
-    /// JSON as a text within JSON.
+    /// The value serialized into a JSON string.
     var embedded: JSONValue { .string(String(decoding: self.serialized(), as: UTF8.self)) }
 }

@@ -3,7 +3,7 @@ public import JSON
 import Primitives
 
 extension Alarm {
-    /// What SNS would post to a subscriber of a topic for a change of this alarm, unsigned.
+    /// Returns the unsigned SNS notification for a state change of this alarm.
     public func notification(of change: AlarmChange, in region: String, topic: String, id: String)
         -> JSONValue
     {
@@ -14,7 +14,7 @@ extension Alarm {
             "AlarmDescription": definition.description.map { .string($0) } ?? .null,
             "AWSAccountId": .string(OwnAccount.id), "NewStateValue": .string(change.to.rawValue),
             "NewStateReason": .string(change.reason),
-            "StateChangeTime": .string(Evaluation.date(seconds)), "Region": .string(region),
+            "StateChangeTime": .string(AlarmEvaluation.date(seconds)), "Region": .string(region),
             "AlarmArn": .string(self.arn), "OldStateValue": .string(change.from.rawValue),
             "OKActions": .strings(definition.okActions),
             "AlarmActions": .strings(definition.alarmActions),

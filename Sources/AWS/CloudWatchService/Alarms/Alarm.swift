@@ -7,24 +7,24 @@ public enum AlarmState: String, CaseIterable, Sendable {
     case ok = "OK"
 }
 
-/// An alarm as it stands.
+/// An alarm's definition and current state.
 public struct Alarm: Sendable {
     public internal(set) var definition: AlarmDefinition
     public let arn: String
     public internal(set) var state = AlarmState.insufficientData
-    /// Why it came to its state.
+    /// The reason for the current state.
     public internal(set) var reason = "Unchecked: Initial alarm creation"
     public internal(set) var since: WallTime
-    /// What the last evaluation went by, the oldest first.
+    /// The data points used in the last evaluation, oldest first.
     public internal(set) var recent: [Datapoint] = []
     var reasonData: JSONValue?
     var configuredAt: WallTime
     var tags: [String: String] = [:]
-    /// The second from which it is evaluated again.
+    /// The time of the next evaluation, in seconds since 1970.
     var dueAt = 0
 }
 
-/// An alarm has come to another state.
+/// A state transition of an alarm.
 public struct AlarmChange: Equatable, Sendable {
     public var name: String
     public var arn: String
@@ -32,6 +32,6 @@ public struct AlarmChange: Equatable, Sendable {
     public var to: AlarmState
     public var reason: String
     public var at: WallTime
-    /// Those of the new state; none while actions are disabled.
+    /// The actions of the new state, or none if actions are disabled.
     public var actions: [String]
 }

@@ -1,6 +1,6 @@
 import AWSProtocols
 
-/// What an alarm watches, when it goes off, and who is told.
+/// An alarm's metric or rule, threshold and actions.
 public struct AlarmDefinition: Equatable, Sendable {
     public enum Comparison: String, CaseIterable, Sendable {
         case atLeast = "GreaterThanOrEqualToThreshold"
@@ -9,15 +9,15 @@ public struct AlarmDefinition: Equatable, Sendable {
         case atMost = "LessThanOrEqualToThreshold"
     }
 
-    /// What a period without data counts as.
+    /// The treatment of periods without data.
     public enum MissingData: String, CaseIterable, Sendable {
         case breaching, notBreaching, ignore, missing
     }
 
     enum Source: Equatable, Sendable {
         case stat(MetricStat)
-        case queries([DataQuery])
-        /// Of a composite alarm, which has no periods and no threshold.
+        case queries([MetricDataQuery])
+        /// The rule of a composite alarm, which has no periods or threshold.
         case rule(AlarmRule)
     }
 
@@ -41,7 +41,7 @@ public struct AlarmDefinition: Equatable, Sendable {
         self.source = source
     }
 
-    /// An alarm on one metric; any period from a second on will do.
+    /// Creates an alarm on one metric, with any period of at least one second.
     public init(
         name: String,
         metric: Metric,
@@ -60,9 +60,9 @@ public struct AlarmDefinition: Equatable, Sendable {
 
     var stat: MetricStat? { if case .stat(let stat) = self.source { stat } else { nil } }
     var rule: AlarmRule? { if case .rule(let rule) = self.source { rule } else { nil } }
-    var queries: [DataQuery] { if case .queries(let all) = self.source { all } else { [] } }
+    var queries: [MetricDataQuery] { if case .queries(let all) = self.source { all } else { [] } }
 
-    /// As `AlarmTypes` names it.
+    /// The alarm's type, as named in `AlarmTypes`.
     var type: String { self.rule == nil ? "MetricAlarm" : "CompositeAlarm" }
 
     /// The metrics that it reads.
@@ -70,7 +70,7 @@ public struct AlarmDefinition: Equatable, Sendable {
 
     var stats: [MetricStat] { self.stat.map { [$0] } ?? self.queries.compactMap(\.stat) }
 
-    /// In seconds.
+    /// The period in seconds.
     public var period: Int {
         self.stats.map(\.period).max() ?? self.queries.compactMap(\.period).max() ?? 60
     }
@@ -78,7 +78,7 @@ public struct AlarmDefinition: Equatable, Sendable {
     /// Seconds from one evaluation to the next.
     var interval: Int { self.period < 60 ? min(self.period, 10) : 60 }
 
-    /// Alarms on DynamoDB's metrics keep their state without data, unless they say otherwise.
+    /// The effective treatment of missing data; DynamoDB alarms keep their state by default.
     public var treatment: MissingData {
         self.missingData ?? (self.stat?.metric.namespace == "AWS/DynamoDB" ? .ignore : .missing)
     }
@@ -100,8 +100,8 @@ public struct AlarmDefinition: Equatable, Sendable {
         }
     }
 
-    /// Refuses short periods that reach back to seconds which are gone, and would be missing.
-    func checkReach() throws(ServiceFailure) {
+    /// Rejects a high-resolution alarm whose window exceeds the retention of per-second data.
+    func checkRetention() throws(ServiceFailure) {
         let (period, spare) = (self.period, MonitoringLimits.sparePeriods)
         let most = MonitoringLimits.secondsKept / period - spare
         guard period % 60 != 0, self.evaluationPeriods > most else { return }
@@ -111,8 +111,8 @@ public struct AlarmDefinition: Equatable, Sendable {
         )
     }
 
-    /// Refuses what could not be evaluated.
-    func check() throws(ServiceFailure) {
+    /// Rejects a definition that cannot be evaluated.
+    func validate() throws(ServiceFailure) {
         guard self.rule == nil else { return }
         let (period, count) = (self.period, self.evaluationPeriods)
         guard period > 0, count > 0, self.datapointsToAlarm ?? 1 > 0, self.threshold.isFinite else {
@@ -132,13 +132,13 @@ public struct AlarmDefinition: Equatable, Sendable {
         guard queries.count(where: \.returnsData) == 1 else {
             throw .validation("Exactly one element of the metrics list should return data.")
         }
-        guard !queries.contains(where: { $0.formula?.searches == true }) else {
+        guard !queries.contains(where: { $0.formula?.usesSearch == true }) else {
             throw .validation("SEARCH is not supported on Metric Alarms.")
         }
-        let trial = try Calculation(queries, in: MetricStore(), from: 0, to: period)
+        let trial = try MetricMathEvaluator(queries, in: MetricStore(), from: 0, to: period)
         for query in queries where query.returnsData {
             if case .one = trial.values[query.id] { continue }
-            throw .expression(query.id, "an alarm needs a single time series")
+            throw .invalidExpression(query.id, "an alarm needs a single time series")
         }
     }
 }

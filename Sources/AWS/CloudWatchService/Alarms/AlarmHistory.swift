@@ -1,7 +1,7 @@
 import JSON
 import Primitives
 
-/// What has happened to the alarms of a region lately, also to those that are deleted.
+/// The recent history of a region's alarms, including deleted ones.
 struct AlarmHistory: Sendable {
     enum Kind: String, CaseIterable {
         case configuration = "ConfigurationUpdate"
@@ -10,7 +10,7 @@ struct AlarmHistory: Sendable {
     }
 
     struct Item: Sendable {
-        /// Counts all items that there ever were.
+        /// A sequence number that is never reused.
         var number: Int
         var alarm: String
         var alarmType: String
@@ -20,7 +20,7 @@ struct AlarmHistory: Sendable {
         var data: JSONValue
     }
 
-    /// The oldest first.
+    /// The history items, oldest first.
     private(set) var items: [Item] = []
 
     mutating func add(

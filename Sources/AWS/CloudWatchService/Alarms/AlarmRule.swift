@@ -6,36 +6,36 @@ struct AlarmRule: Equatable, Sendable {
     }
 
     let text: String
-    private let logic: Logic<Term>
+    private let logic: BooleanRule<Term>
 
     init(_ text: String) throws(MathError) {
-        var tokens = try Tokens(text, inWords: "_-./:#@+")
+        var tokens = try MetricMathLexer(text, inWords: "_-./:#@+")
         self.text = text
-        self.logic = try Logic(&tokens, impliesAnd: false, term: Self.term)
+        self.logic = try BooleanRule(&tokens, impliesAnd: false, term: Self.parseTerm)
         try tokens.expectEnd()
     }
 
-    private static func term(_ tokens: inout Tokens) throws(MathError) -> Term {
-        if tokens.take("TRUE") { return .constant(true) }
-        if tokens.take("FALSE") { return .constant(false) }
-        guard let state = AlarmState.allCases.first(where: { tokens.take($0.rawValue) }) else {
+    private static func parseTerm(_ tokens: inout MetricMathLexer) throws(MathError) -> Term {
+        if tokens.consume("TRUE") { return .constant(true) }
+        if tokens.consume("FALSE") { return .constant(false) }
+        guard let state = AlarmState.allCases.first(where: { tokens.consume($0.rawValue) }) else {
             throw tokens.unexpected
         }
         try tokens.expect("(")
-        let name = try tokens.name()
+        let name = try tokens.readName()
         try tokens.expect(")")
         // An ARN's name follows its sixth colon.
         let parts = name.split(separator: ":", maxSplits: 6, omittingEmptySubsequences: false)
         return .state(state, of: parts.count == 7 && parts[0] == "arn" ? String(parts[6]) : name)
     }
 
-    /// The names of the alarms that it asks for.
+    /// The names of the alarms that the rule refers to.
     var children: [String] {
         self.logic.terms.compactMap { if case .state(_, let name) = $0 { name } else { nil } }
     }
 
-    func holds(_ stateOf: (String) -> AlarmState?) -> Bool {
-        self.logic.holds { term in
+    func evaluate(_ stateOf: (String) -> AlarmState?) -> Bool {
+        self.logic.evaluate { term in
             switch term {
             case .constant(let value): value
             case .state(let state, let name): stateOf(name) == state

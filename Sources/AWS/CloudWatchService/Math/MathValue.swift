@@ -4,21 +4,21 @@ struct TimeSeries: Equatable, Sendable {
     var period: Int
     var points: [Datapoint]
 
-    /// With other points; what is no finite number is dropped, as a division by zero is.
-    func with(_ points: [Datapoint]) -> TimeSeries {
+    /// Returns a copy with new points, dropping non-finite values such as a division by zero.
+    func replacingPoints(_ points: [Datapoint]) -> TimeSeries {
         TimeSeries(label: self.label, period: self.period, points: points.filter(\.value.isFinite))
     }
 
     func map(_ change: (Double) -> Double) -> TimeSeries {
-        self.with(self.points.map { Datapoint(second: $0.second, value: change($0.value)) })
+        self.replacingPoints(self.points.map { Datapoint(second: $0.second, value: change($0.value)) })
     }
 
     var bySecond: [Int: Double] {
         Dictionary(self.points.lazy.map { ($0.second, $0.value) }) { first, _ in first }
     }
 
-    /// One point for each second at which any of several has one.
-    static func across(_ all: [TimeSeries], _ reduce: ([Double?]) -> Double) -> [Datapoint] {
+    /// Combines several series into one point for each timestamp that any of them has.
+    static func combine(_ all: [TimeSeries], _ reduce: ([Double?]) -> Double) -> [Datapoint] {
         let seconds = Set(all.lazy.flatMap { $0.points.lazy.map(\.second) }).sorted()
         var next = [Int](repeating: 0, count: all.count)
         return seconds.map { second in
@@ -35,7 +35,7 @@ struct TimeSeries: Equatable, Sendable {
     }
 }
 
-/// What an expression comes to.
+/// The result of a metric math expression.
 enum MathValue: Equatable, Sendable {
     case scalar(Double)
     case text(String)
@@ -51,7 +51,7 @@ enum MathValue: Equatable, Sendable {
     }
 
     /// Changes each of its time series.
-    func each(_ name: String, _ change: (TimeSeries) throws(MathError) -> TimeSeries)
+    func mapSeries(_ name: String, _ change: (TimeSeries) throws(MathError) -> TimeSeries)
         throws(MathError) -> MathValue
     {
         switch self {
@@ -62,25 +62,25 @@ enum MathValue: Equatable, Sendable {
     }
 
     /// Where only one of two time series has a point, the other counts as zero.
-    func applying(_ sign: Formula.Operator, _ other: MathValue) throws(MathError) -> MathValue {
-        func both(_ left: TimeSeries, _ right: TimeSeries) -> [Datapoint] {
-            TimeSeries.across([left, right]) { sign.apply($0[0] ?? 0, $0[1] ?? 0) }
+    func applying(_ sign: MetricMathExpression.Operator, _ other: MathValue) throws(MathError) -> MathValue {
+        func combine(_ left: TimeSeries, _ right: TimeSeries) -> [Datapoint] {
+            TimeSeries.combine([left, right]) { sign.apply($0[0] ?? 0, $0[1] ?? 0) }
         }
         let name = sign.rawValue
         switch (self, other) {
         case (.scalar(let left), .scalar(let right)): return .scalar(sign.apply(left, right))
         case (_, .scalar(let right)):
-            return try self.each(name) { $0.map { sign.apply($0, right) } }
+            return try self.mapSeries(name) { $0.map { sign.apply($0, right) } }
         case (.scalar(let left), _):
-            return try other.each(name) { $0.map { sign.apply(left, $0) } }
-        case (_, .one(let right)): return try self.each(name) { $0.with(both($0, right)) }
-        case (.one(let left), _): return try other.each(name) { $0.with(both(left, $0)) }
+            return try other.mapSeries(name) { $0.map { sign.apply(left, $0) } }
+        case (_, .one(let right)): return try self.mapSeries(name) { $0.replacingPoints(combine($0, right)) }
+        case (.one(let left), _): return try other.mapSeries(name) { $0.replacingPoints(combine(left, $0)) }
         default: throw MathError("Unsupported operand type(s) for \(name)")
         }
     }
 }
 
-extension Formula.Operator {
+extension MetricMathExpression.Operator {
     func apply(_ left: Double, _ right: Double) -> Double {
         switch self {
         case .or: left != 0 || right != 0 ? 1 : 0
@@ -99,7 +99,7 @@ extension Formula.Operator {
         }
     }
 
-    /// Without the C library: squares for the exponent's whole bits, roots for its fraction's.
+    /// Computes a power without libc, by repeated squaring and, for the fraction, square roots.
     private static func power(_ base: Double, _ exponent: Double) -> Double {
         guard var whole = Int(exactly: abs(exponent).rounded(.down)) else { return .nan }
         var fraction = abs(exponent) - Double(whole)

@@ -3,7 +3,7 @@ import Primitives
 /// The forms of a lossless, variable-length encoding of doubles.
 ///
 /// The form is in the lowest two bits of a varint, and the value in the remaining bits.
-private enum Form: UInt64 {
+private enum CompactDoubleForm: UInt64 {
     /// A whole number, such as a count.
     case integer
     /// A whole number of millionths, such as nanoseconds given in milliseconds.
@@ -25,14 +25,14 @@ extension ByteWriter {
             let millionths = UInt64(value * 1e6 + 0.5)
             if Double(millionths) / 1e6 == value { return self.append(millionths, as: .millionths) }
         }
-        guard bits.trailingZeroBitCount < Form.lowerBitCount else {
-            return self.append(bits >> Form.lowerBitCount, as: .upperBits)
+        guard bits.trailingZeroBitCount < CompactDoubleForm.lowerBitCount else {
+            return self.append(bits >> CompactDoubleForm.lowerBitCount, as: .upperBits)
         }
         self.append(0, as: .raw)
         self.u64(bits)
     }
 
-    private mutating func append(_ value: UInt64, as form: Form) {
+    private mutating func append(_ value: UInt64, as form: CompactDoubleForm) {
         self.varint(value << 2 | form.rawValue)
     }
 }
@@ -42,10 +42,10 @@ extension ByteReader {
     mutating func compactDouble() throws(DecodingError) -> Double {
         let word = try self.varint()
         let value = word >> 2
-        switch Form(rawValue: word & 3) {
+        switch CompactDoubleForm(rawValue: word & 3) {
         case .integer: return Double(value)
         case .millionths: return Double(value) / 1e6
-        case .upperBits: return Double(bitPattern: value << Form.lowerBitCount)
+        case .upperBits: return Double(bitPattern: value << CompactDoubleForm.lowerBitCount)
         case .raw, nil: return Double(bitPattern: try self.u64())
         }
     }

@@ -1,10 +1,10 @@
-/// The identity of a metric; its dimensions count as a set, and exactly.
+/// The identity of a metric, whose dimensions must match exactly but in any order.
 public struct Metric: Hashable, Comparable, Sendable {
     public struct Dimension: Hashable, Comparable, Sendable {
         public let name: String
         public let value: String
 
-        public static func < (lhs: Self, rhs: Self) -> Bool {
+        public static func < (_ lhs: Self, _ rhs: Self) -> Bool {
             (lhs.name, lhs.value) < (rhs.name, rhs.value)
         }
     }
@@ -25,14 +25,14 @@ public struct Metric: Hashable, Comparable, Sendable {
         self.dimensions.first { $0.name == dimension }?.value
     }
 
-    public static func < (lhs: Self, rhs: Self) -> Bool {
+    public static func < (_ lhs: Self, _ rhs: Self) -> Bool {
         guard lhs.namespace == rhs.namespace else { return lhs.namespace < rhs.namespace }
         guard lhs.name == rhs.name else { return lhs.name < rhs.name }
         return lhs.dimensions.lexicographicallyPrecedes(rhs.dimensions)
     }
 }
 
-/// What a period's samples come to.
+/// An aggregation of the samples in a period.
 public enum Statistic: Hashable, Sendable {
     case sampleCount, average, sum, minimum, maximum
     /// From 0 to 100.
@@ -40,7 +40,7 @@ public enum Statistic: Hashable, Sendable {
 
     static let plain: [Statistic] = [.sampleCount, .average, .sum, .minimum, .maximum]
 
-    /// Reads `Sum`, `p99.9` and their like.
+    /// Parses a name such as `Sum` or `p99.9`.
     public init?(_ name: String) {
         if let plain = Self.plain.first(where: { $0.name == name }) {
             self = plain
@@ -49,7 +49,8 @@ public enum Statistic: Hashable, Sendable {
         let digits = name.dropFirst()
         guard name.first == "p" || name.first == "P", digits.count <= 14,
             digits.allSatisfy({ $0.isNumber || $0 == "." }), let rank = Double(digits), rank <= 100,
-            // Its name would have an exponent, and an alarm that was kept could not be read again.
+            // A smaller rank would print with an exponent, so a saved alarm could not be parsed
+            // again.
             rank == 0 || rank >= 0.000_1
         else { return nil }
         self = .percentile(rank)
@@ -71,7 +72,7 @@ public enum Statistic: Hashable, Sendable {
 
 /// The value of one period.
 public struct Datapoint: Equatable, Sendable {
-    /// When the period begins, since 1970.
+    /// The start of the period, in seconds since 1970.
     public var second: Int
     public var value: Double
 }

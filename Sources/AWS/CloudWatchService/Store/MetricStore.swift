@@ -1,5 +1,5 @@
 /// A span of time in seconds since 1970, cut into periods from its beginning.
-struct Periods: Equatable, Sendable {
+struct PeriodGrid: Equatable, Sendable {
     var from: Int
     var to: Int
     var length: Int
@@ -11,26 +11,27 @@ struct Periods: Equatable, Sendable {
 
 /// The samples of all metrics of a region, in bounded memory.
 struct MetricStore: Sendable {
-    /// A metric's samples of one unit; each is on all three tracks.
+    /// A metric's samples of one unit, stored at all three resolutions.
     private struct Series {
         let unit: String
-        var seconds = Track(width: 1, kept: MonitoringLimits.secondsKept, seam: 60)
-        var minutes = Track(width: 60, kept: MonitoringLimits.minutesKept, seam: 3_600)
-        var hours = Track(width: 3_600, kept: MonitoringLimits.hoursKept, seam: 3_600)
+        var seconds = MetricRollup(width: 1, retainedSlots: MonitoringLimits.secondsKept, alignment: 60)
+        var minutes = MetricRollup(width: 60, retainedSlots: MonitoringLimits.minutesKept, alignment: 3_600)
+        var hours = MetricRollup(width: 3_600, retainedSlots: MonitoringLimits.hoursKept, alignment: 3_600)
 
         var bytes: Int { self.seconds.bytes + self.minutes.bytes + self.hours.bytes }
 
-        /// Hours stand in for minutes that are gone, where periods are whole hours.
-        func slots(_ periods: Periods, keepsSpread: Bool) -> [[Track.Slot]] {
-            func slots(of track: Track, to end: Int = periods.to) -> [Track.Slot] {
-                track.slots(from: periods.from, to: end, keepsSpread: keepsSpread)
+        /// Returns the slots in a range; for whole-hour periods, hourly data replaces expired
+        /// minutes.
+        func slots(_ periods: PeriodGrid, keepsBins: Bool) -> [[MetricRollup.Slot]] {
+            func slots(of track: MetricRollup, to end: Int = periods.to) -> [MetricRollup.Slot] {
+                track.slots(from: periods.from, to: end, keepsBins: keepsBins)
             }
             guard periods.length % 60 == 0, periods.from % 60 == 0 else {
                 return [slots(of: self.seconds)]
             }
             let recent = slots(of: self.minutes)
             guard periods.length % 3_600 == 0 else { return [recent] }
-            return [slots(of: self.hours, to: min(periods.to, self.minutes.wholeFrom)), recent]
+            return [slots(of: self.hours, to: min(periods.to, self.minutes.completeFrom)), recent]
         }
     }
 
@@ -39,42 +40,42 @@ struct MetricStore: Sendable {
         /// The latest second that has data.
         var latest = 0
         /// Orders entries by when they were written.
-        var turn = 0
+        var writeSequence = 0
         var bytes = 0
 
-        mutating func add(_ tally: Tally, unit: String, at second: Int) {
-            let place = self.series.firstIndex { $0.unit == unit } ?? self.series.count
-            if place == self.series.count { self.series.append(Series(unit: unit)) }
-            self.bytes -= self.series[place].bytes
-            self.series[place].seconds.add(tally, at: second)
-            self.series[place].minutes.add(tally, at: second)
-            self.series[place].hours.add(tally, at: second)
-            self.bytes += self.series[place].bytes
+        mutating func add(_ samples: StatisticSet, unit: String, at second: Int) {
+            let index = self.series.firstIndex { $0.unit == unit } ?? self.series.count
+            if index == self.series.count { self.series.append(Series(unit: unit)) }
+            self.bytes -= self.series[index].bytes
+            self.series[index].seconds.add(samples, at: second)
+            self.series[index].minutes.add(samples, at: second)
+            self.series[index].hours.add(samples, at: second)
+            self.bytes += self.series[index].bytes
             self.latest = max(self.latest, second)
         }
     }
 
     private var entries: [Metric: Entry] = [:]
-    private var turn = 0
+    private var writeSequence = 0
     private(set) var bytes = 0
 
-    mutating func record(_ tally: Tally, of metric: Metric, unit: String, at second: Int) {
-        guard tally.count > 0 else { return }
-        self.turn += 1
+    mutating func record(_ samples: StatisticSet, of metric: Metric, unit: String, at second: Int) {
+        guard samples.count > 0 else { return }
+        self.writeSequence += 1
         func write(_ entry: inout Entry, turn: Int) -> Int {
             let before = entry.bytes
             if entry.series.isEmpty { entry.bytes = Self.bytes(of: metric) }
-            entry.add(tally, unit: unit, at: second)
-            entry.turn = turn
+            entry.add(samples, unit: unit, at: second)
+            entry.writeSequence = turn
             return entry.bytes - before
         }
-        let turn = self.turn
+        let turn = self.writeSequence
         let grown = write(&self.entries[metric, default: Entry()], turn: turn)
         self.bytes += grown
-        if self.isFuller(thanTenths: 10) { self.makeRoom() }
+        if self.isFuller(thanTenths: 10) { self.evictOldest() }
     }
 
-    /// What a metric takes before it has samples, roughly.
+    /// Estimates the memory use of a metric without samples.
     private static func bytes(of metric: Metric) -> Int {
         metric.dimensions.reduce(1_024) { $0 + 96 + $1.name.utf8.count + $1.value.utf8.count }
     }
@@ -84,65 +85,65 @@ struct MetricStore: Sendable {
             || self.bytes * 10 > MonitoringLimits.storeBytesMax * tenths
     }
 
-    private mutating func makeRoom() {
-        let order = self.entries.map { ($0.value.turn, $0.key) }.sorted { $0.0 < $1.0 }
-        for (_, metric) in order where self.isFuller(thanTenths: 9) { self.forget(metric) }
+    private mutating func evictOldest() {
+        let order = self.entries.map { ($0.value.writeSequence, $0.key) }.sorted { $0.0 < $1.0 }
+        for (_, metric) in order where self.isFuller(thanTenths: 9) { self.evict(metric) }
     }
 
-    private mutating func forget(_ metric: Metric) {
+    private mutating func evict(_ metric: Metric) {
         self.bytes -= self.entries.removeValue(forKey: metric)?.bytes ?? 0
     }
 
-    mutating func forget(silentSince second: Int) {
-        for metric in self.entries.filter({ $0.value.latest < second }).keys { self.forget(metric) }
+    mutating func evict(idleSince second: Int) {
+        for metric in self.entries.filter({ $0.value.latest < second }).keys { self.evict(metric) }
     }
 
-    /// Sorted; of those with data since a second.
-    func metrics(since second: Int = 0, where isMeant: (Metric) -> Bool) -> [Metric] {
-        self.entries.compactMap { $0.value.latest >= second && isMeant($0.key) ? $0.key : nil }
+    /// Returns the matching metrics that have data since `second`, sorted.
+    func metrics(since second: Int = 0, where isIncluded: (Metric) -> Bool) -> [Metric] {
+        self.entries.compactMap { $0.value.latest >= second && isIncluded($0.key) ? $0.key : nil }
             .sorted()
     }
 
     func units(of metric: Metric) -> [String] { self.entries[metric]?.series.map(\.unit) ?? [] }
 
-    /// Without a unit, of all units together.
-    func tallies(of metric: Metric, unit: String?, _ periods: Periods, keepsSpread: Bool)
-        -> PeriodTallies
+    /// Aggregates a metric's samples by period, across all units if `unit` is nil.
+    func aggregate(of metric: Metric, unit: String?, _ periods: PeriodGrid, keepsBins: Bool)
+        -> PeriodAggregates
     {
         let series = self.entries[metric]?.series.filter { unit == nil || $0.unit == unit } ?? []
-        var runs = series.flatMap { $0.slots(periods, keepsSpread: keepsSpread) }
+        var runs = series.flatMap { $0.slots(periods, keepsBins: keepsBins) }
         if series.count > 1 { runs = [runs.joined().sorted { $0.second < $1.second }] }
-        var out: [Track.Slot] = []
+        var out: [MetricRollup.Slot] = []
         var work = 0
         for run in runs {
             for slot in run {
                 let start = periods.start(ofPeriodWith: slot.second)
                 if out.last?.second == start {
-                    out[out.count - 1].tally.merge(slot.tally, keepsSpread: keepsSpread)
+                    out[out.count - 1].samples.merge(slot.samples, keepsBins: keepsBins)
                 } else {
-                    out.append(Track.Slot(second: start, tally: slot.tally))
+                    out.append(MetricRollup.Slot(second: start, samples: slot.samples))
                 }
                 work += 1
-                if keepsSpread {
-                    work += slot.tally.spreadWork + out[out.count - 1].tally.spreadWork
+                if keepsBins {
+                    work += slot.samples.binCost + out[out.count - 1].samples.binCost
                 }
             }
         }
-        return PeriodTallies(slots: out, work: work)
+        return PeriodAggregates(slots: out, work: work)
     }
 
-    func tallies(of stat: MetricStat, from: Int, to: Int) -> PeriodTallies {
-        let periods = Periods(from: from, to: to, length: stat.period)
-        let keepsSpread = stat.statistic.isPercentile
-        return self.tallies(of: stat.metric, unit: stat.unit, periods, keepsSpread: keepsSpread)
+    func aggregate(of stat: MetricStat, from: Int, to: Int) -> PeriodAggregates {
+        let periods = PeriodGrid(from: from, to: to, length: stat.period)
+        let keepsBins = stat.statistic.isPercentile
+        return self.aggregate(of: stat.metric, unit: stat.unit, periods, keepsBins: keepsBins)
     }
 }
 
 /// A metric's samples, summed up by period.
-struct PeriodTallies {
+struct PeriodAggregates {
     /// The periods that have data, the oldest first.
-    var slots: [Track.Slot]
-    /// What it took, as so many datapoints: a long period has many that nobody sees.
+    var slots: [MetricRollup.Slot]
+    /// The cost in data points read, which can far exceed the number of periods returned.
     var work: Int
 }
 
@@ -153,9 +154,9 @@ struct MetricStat: Equatable, Sendable {
     var period: Int
     var unit: String?
 
-    func datapoints(_ tallies: PeriodTallies) -> [Datapoint] {
-        tallies.slots.compactMap { slot in
-            slot.tally.value(of: self.statistic).map { Datapoint(second: slot.second, value: $0) }
+    func datapoints(_ aggregates: PeriodAggregates) -> [Datapoint] {
+        aggregates.slots.compactMap { slot in
+            slot.samples.value(of: self.statistic).map { Datapoint(second: slot.second, value: $0) }
         }
     }
 }

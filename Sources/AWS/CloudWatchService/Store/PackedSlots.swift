@@ -1,6 +1,6 @@
 import Primitives
 
-/// Consecutive slots of a track, stored as bytes.
+/// Consecutive slots of a metric rollup, stored as bytes.
 struct PackedSlots: Sendable {
     /// The seconds of the first and the last slot.
     let first: Int
@@ -11,7 +11,7 @@ struct PackedSlots: Sendable {
     private let binsOffset: Int
 
     /// Packs at least one slot, in ascending order.
-    init(_ slots: ArraySlice<Track.Slot>) {
+    init(_ slots: ArraySlice<MetricRollup.Slot>) {
         self.first = slots[slots.startIndex].second
         self.last = slots[slots.endIndex - 1].second
         self.count = slots.count
@@ -19,7 +19,7 @@ struct PackedSlots: Sendable {
         var previous = self.first
         for slot in slots {
             writer.varint(UInt64(slot.second - previous))
-            slot.tally.encode(into: &writer, bins: &bins)
+            slot.samples.encode(into: &writer, bins: &bins)
             previous = slot.second
         }
         self.binsOffset = writer.bytes.count
@@ -31,25 +31,25 @@ struct PackedSlots: Sendable {
     /// The memory used, including the array's header.
     var bytes: Int { MemoryLayout<Self>.stride + 32 + self.encoded.count }
 
-    /// Returns the slots; without `keepsSpread`, their tallies have no percentiles.
-    func unpacked(keepsSpread: Bool = true) -> [Track.Slot] {
-        guard let slots = try? self.decode(keepsSpread: keepsSpread) else {
+    /// Returns the slots; without `keepsBins`, they have no percentile data.
+    func unpacked(keepsBins: Bool = true) -> [MetricRollup.Slot] {
+        guard let slots = try? self.decode(keepsBins: keepsBins) else {
             preconditionFailure("packed metric slots cannot be decoded")
         }
         return slots
     }
 
-    private func decode(keepsSpread: Bool) throws(DecodingError) -> [Track.Slot] {
+    private func decode(keepsBins: Bool) throws(DecodingError) -> [MetricRollup.Slot] {
         var reader = ByteReader(self.encoded)
         var bins = ByteReader(self.encoded, in: self.binsOffset..<self.encoded.count)
-        var slots: [Track.Slot] = []
+        var slots: [MetricRollup.Slot] = []
         slots.reserveCapacity(self.count)
         var second = self.first
         for _ in 0..<self.count {
             second += Int(try reader.varint())
-            var tally = try Tally(decoding: &reader)
-            if keepsSpread { try tally.decodeBins(from: &bins) }
-            slots.append(Track.Slot(second: second, tally: tally))
+            var samples = try StatisticSet(decoding: &reader)
+            if keepsBins { try samples.decodeBins(from: &bins) }
+            slots.append(MetricRollup.Slot(second: second, samples: samples))
         }
         return slots
     }

@@ -18,7 +18,7 @@ public enum RequestWriter {
         case .batchWriteItem(let batch): name = json.add(batch)
         case .transactGetItems(let transaction): name = json.add(transaction)
         case .transactWriteItems(let transaction): name = json.add(transaction)
-        case .statement, .table, .stream, .load, .answered, .searchVectors:
+        case .statement, .table, .stream, .load, .immediate, .searchVectors:
             preconditionFailure("a host passes these on as they came")
         }
         json.endObject()
@@ -26,7 +26,7 @@ public enum RequestWriter {
     }
 }
 
-/// Each adds the members of a request, and returns its name.
+/// Request encoders, each of which writes the members and returns the operation name.
 extension JSONWriter {
     fileprivate mutating func add(_ get: GetItemRequest) -> String {
         self.member("TableName", get.table)
@@ -42,7 +42,7 @@ extension JSONWriter {
         self.add(write.isPut ? "Item" : "Key", write.key)
         if case .update(_, let text) = write.action { self.add("UpdateExpression", text) }
         self.add(write.attributeUpdates)
-        let terms = write.terms
+        let terms = write.options
         self.add("ConditionExpression", terms.condition)
         self.add("Expected", terms.expected)
         self.add(terms.bindings)
@@ -129,7 +129,7 @@ extension JSONWriter {
 }
 
 extension ItemWrite.Action {
-    /// As a transaction calls it.
+    /// The action's name in a transaction.
     fileprivate var name: String {
         switch self {
         case .put: "Put"
@@ -140,7 +140,7 @@ extension ItemWrite.Action {
     }
 }
 
-/// The members that several requests have; each is left out when it says nothing.
+/// Encoders for shared request members, which omit absent and default values.
 extension JSONWriter {
     private mutating func add(_ name: StaticString, _ item: Item?) {
         if let item { self.member(name, item) }

@@ -1,9 +1,9 @@
 import DynamoAPI
 
-/// The last argument of an operation on items: null, or a map by numbers.
+/// The last argument of an item operation, which is null or an integer-keyed map.
 ///
-/// Of a number that comes twice the last counts: the Python client sends a condition's text before
-/// its tree. So expressions are read only when the map is over.
+/// For a duplicate key the last value wins, because the Python client sends a condition's text
+/// before its tree. Expressions are therefore parsed only after the entire map.
 struct DaxOptions {
     private enum Key: Int {
         case projection, names, consistentRead, capacity, condition, values, collectionSizes
@@ -16,11 +16,11 @@ struct DaxOptions {
     var condition: CBORCursor?
     var update: CBORCursor?
     var filter: CBORCursor?
-    /// Stands before it: its form depends on whether there is an index.
+    /// A cursor at the start key, whose format depends on whether the request names an index.
     var startKey: CBORCursor?
     var consistentRead = false
     var scansForward = true
-    var tellsCollectionSizes = false
+    var returnsCollectionSizes = false
     var capacity = ReturnConsumedCapacity.none
     var returnValues = ReturnValues.none
     var select: Select?
@@ -31,9 +31,9 @@ struct DaxOptions {
     private var segmentCount: Int?
 
     init(_ cursor: inout CBORCursor) throws(ServiceError) {
-        guard !cursor.takes(Mark.null) else { return }
+        guard !cursor.consume(CBORMarker.null) else { return }
         var count = try cursor.begin(.map)
-        while cursor.goesOn(&count) {
+        while cursor.hasNext(&count) {
             let number = try cursor.int()
             switch Key(rawValue: number) {
             case .projection: self.projection = try cursor.nested()
@@ -43,7 +43,7 @@ struct DaxOptions {
             case .startKey: self.startKey = try cursor.skip()
             case .consistentRead: self.consistentRead = try cursor.flag()
             case .scansForward: self.scansForward = try cursor.flag()
-            case .collectionSizes: self.tellsCollectionSizes = try cursor.flag()
+            case .collectionSizes: self.returnsCollectionSizes = try cursor.flag()
             case .capacity:
                 self.capacity = try cursor.choice(ReturnConsumedCapacity.allCases, from: 0)
             case .returnValues:
@@ -58,7 +58,7 @@ struct DaxOptions {
             case .segment: self.segmentIndex = try cursor.int()
             case .totalSegments: self.segmentCount = try cursor.int()
             case .token: self.token = Array(try cursor.string(.text))
-            // The trees hold these too.
+            // The expression trees already contain these.
             case .names, .values, .keyCondition: try cursor.skip()
             case nil: throw .unsupported("the option \(number)")
             }
@@ -75,7 +75,7 @@ struct DaxOptions {
 }
 
 extension CBORCursor {
-    /// One of several things, which are numbered from `first` on.
+    /// Reads an enumeration value whose wire codes start at `first`.
     mutating func choice<Choice>(_ all: [Choice], from first: Int) throws(ServiceError) -> Choice {
         let number = try self.int()
         guard (first..<first + all.count).contains(number) else { throw .malformed }

@@ -13,7 +13,7 @@ enum PathStep: Equatable, Sendable {
         var steps = [PathStep.name(Array(try cursor.string(.text)))]
         while steps.count < count {
             var ahead = cursor
-            if let head = try ahead.nextHead(), head.major == .tag, head.argument == Tag.position {
+            if let head = try ahead.nextHead(), head.major == .tag, head.argument == DaxCBORTag.position {
                 steps.append(.position(try ahead.int()))
                 cursor = ahead
             } else {
@@ -24,28 +24,28 @@ enum PathStep: Equatable, Sendable {
     }
 }
 
-/// The paths that a read asks for: its answer tells values by their paths' positions.
+/// The paths that a read projects; the response identifies each value by its path's position.
 ///
-/// The database closes the gaps in a list that it has projected, after which a path no longer
-/// leads to its value. So it is asked for whole attributes, and the paths are followed here.
+/// The database compacts projected lists, which would invalidate the paths. The cache therefore
+/// fetches complete attributes and resolves the paths here.
 struct DaxProjection: Sendable {
     private static let pathOperator = 18
 
     private var paths: [[PathStep]] = []
 
-    /// Reads `[1, paths]`, and refuses what the database would.
+    /// Reads `[1, paths]` and validates it as the database would.
     init?(_ bytes: CBORCursor?) throws(ServiceError) {
         guard var cursor = bytes else { return nil }
         guard try cursor.begin(.array) == 2, try cursor.int() == 1 else { throw .malformed }
         var (count, steps) = (try cursor.begin(.array), 0)
-        // With more steps than that the text is too long, and is refused below.
-        while steps <= ExpressionLimits.textBytesMax, cursor.goesOn(&count) {
+        // More steps would exceed the expression length limit, which is enforced below.
+        while steps <= ExpressionLimits.textBytesMax, cursor.hasNext(&count) {
             let length = try cursor.begin(.array) - 1
             guard length > 0, try cursor.int() == Self.pathOperator else { throw .malformed }
             self.paths.append(try PathStep.read(length, &cursor))
             steps += length
         }
-        var expressions = ExpressionText()
+        var expressions = DaxExpressionPrinter()
         let text = try expressions.projection(self.paths)
         do {
             var substitutions = try Substitutions(expressions.bindings)
@@ -56,12 +56,12 @@ struct DaxProjection: Sendable {
     }
 
     /// The attributes that the paths begin with, as an expression.
-    func attributes(_ expressions: inout ExpressionText) throws(ServiceError) -> [UInt8] {
+    func attributes(_ expressions: inout DaxExpressionPrinter) throws(ServiceError) -> [UInt8] {
         let names = self.paths.compactMap { if case .name(let name) = $0[0] { name } else { nil } }
         return try expressions.projection(AttributeValue.canonical(names).map { [.name($0)] })
     }
 
-    /// What the paths lead to, if anywhere.
+    /// Returns the values of the paths that exist in an item.
     func values(in item: Item) -> [(position: Int, value: PackedValue)] {
         self.paths.enumerated().compactMap { position, path in
             guard case .name(let attribute) = path[0] else { return nil }

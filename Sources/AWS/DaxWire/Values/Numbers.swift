@@ -2,28 +2,28 @@ import DataModel
 import DynamoAPI
 
 /// The tags of CBOR that DAX uses.
-enum Tag {
+enum DaxCBORTag {
     static let bigPositive: UInt64 = 2
     static let bigNegative: UInt64 = 3
-    /// Before `[exponent, mantissa]`.
+    /// Tags `[exponent, mantissa]`.
     static let decimal: UInt64 = 4
     static let stringSet: UInt64 = 3_321
     static let numberSet: UInt64 = 3_322
     static let binarySet: UInt64 = 3_323
-    /// Before a position in a list, in a path.
+    /// Tags a list index in a document path.
     static let position: UInt64 = 3_324
 }
 
 /// A whole number of any length as its digits, the lowest first.
-private struct Digits {
+private struct BigIntegerDigits {
     let base: Int
     var lowestFirst: [UInt8] = []
 
     mutating func multiply(by factor: Int, adding addend: Int) {
         var carry = addend
-        for place in self.lowestFirst.indices {
-            carry += Int(self.lowestFirst[place]) * factor
-            self.lowestFirst[place] = UInt8(carry % self.base)
+        for index in self.lowestFirst.indices {
+            carry += Int(self.lowestFirst[index]) * factor
+            self.lowestFirst[index] = UInt8(carry % self.base)
             carry /= self.base
         }
         while carry > 0 {
@@ -32,11 +32,11 @@ private struct Digits {
         }
     }
 
-    /// Of a number above zero.
+    /// Subtracts one from a positive number.
     mutating func decrement() {
-        for place in self.lowestFirst.indices {
-            guard self.lowestFirst[place] == 0 else { return self.lowestFirst[place] -= 1 }
-            self.lowestFirst[place] = UInt8(self.base - 1)
+        for index in self.lowestFirst.indices {
+            guard self.lowestFirst[index] == 0 else { return self.lowestFirst[index] -= 1 }
+            self.lowestFirst[index] = UInt8(self.base - 1)
         }
     }
 }
@@ -50,7 +50,7 @@ extension DecimalNumber {
         }
     }
 
-    /// Its digits from the first that is not zero, and how many of them follow the point.
+    /// The digits without leading zeros, and the number of decimal places.
     var parts: (digits: [UInt8], scale: Int) {
         let text = self.text
         let scale = text.lastIndex(of: UInt8(ascii: ".")).map { text.count - 1 - $0 } ?? 0
@@ -67,13 +67,13 @@ extension CBORCursor {
         if head.major == .unsigned, let value = Int(exactly: head.argument) {
             return DecimalNumber(value)
         }
-        guard head.major == .tag, head.argument == Tag.decimal else {
-            return try DecimalNumber(spelled: self.wholeText(head))
+        guard head.major == .tag, head.argument == DaxCBORTag.decimal else {
+            return try DecimalNumber(spelled: self.integerText(head))
         }
         guard try self.begin(.array) == 2 else { throw .malformed }
         let exponent = Int32(clamping: try self.int())
         let mantissa = try self.head()
-        return try DecimalNumber(spelled: self.wholeText(mantissa) + Array("E\(exponent)".utf8))
+        return try DecimalNumber(spelled: self.integerText(mantissa) + Array("E\(exponent)".utf8))
     }
 
     mutating func number() throws(ServiceError) -> DecimalNumber {
@@ -81,18 +81,18 @@ extension CBORCursor {
         return try self.number(head)
     }
 
-    private mutating func wholeText(_ head: Head) throws(ServiceError) -> [UInt8] {
+    private mutating func integerText(_ head: Head) throws(ServiceError) -> [UInt8] {
         if head.major == .unsigned { return Array(String(head.argument).utf8) }
         if head.major == .negative { return Array(String(~Int128(head.argument)).utf8) }
-        let isNegative = head.argument == Tag.bigNegative
-        guard head.major == .tag, isNegative || head.argument == Tag.bigPositive else {
+        let isNegative = head.argument == DaxCBORTag.bigNegative
+        guard head.major == .tag, isNegative || head.argument == DaxCBORTag.bigPositive else {
             throw .malformed
         }
         let bytes = try self.string(.bytes)
         guard bytes.count <= Self.bigBytesMax else {
             throw .validation(NumberError.tooManyDigits.message)
         }
-        var digits = Digits(base: 10, lowestFirst: [0])
+        var digits = BigIntegerDigits(base: 10, lowestFirst: [0])
         for byte in bytes { digits.multiply(by: 256, adding: Int(byte)) }
         if isNegative { digits.multiply(by: 1, adding: 1) }
         let text = digits.lowestFirst.reversed().map { $0 + UInt8(ascii: "0") }
@@ -101,12 +101,12 @@ extension CBORCursor {
 }
 
 extension CBORWriter {
-    /// Whole numbers have no exponent, so that clients spell them as DynamoDB does.
+    /// Writes a number; integers get no exponent, so that clients format them as DynamoDB does.
     mutating func number(_ number: DecimalNumber) {
         if let value = number.int { return self.int(value) }
         let (digits, scale) = number.parts
         if scale > 0 {
-            self.head(.tag, Tag.decimal)
+            self.head(.tag, DaxCBORTag.decimal)
             self.begin(.array, 2)
             self.int(-scale)
         }
@@ -114,7 +114,7 @@ extension CBORWriter {
             let value = digits.reduce(0) { $0 * 10 + Int($1) }
             return self.int(number.isNegative ? -value : value)
         }
-        var big = Digits(base: 256)
+        var big = BigIntegerDigits(base: 256)
         for digit in digits { big.multiply(by: 10, adding: Int(digit)) }
         if number.isNegative { big.decrement() }
         let bytes = Array(big.lowestFirst.reversed().drop { $0 == 0 })
@@ -122,7 +122,7 @@ extension CBORWriter {
             let argument = bytes.reduce(UInt64(0)) { $0 << 8 | UInt64($1) }
             return self.head(number.isNegative ? .negative : .unsigned, argument)
         }
-        self.head(.tag, number.isNegative ? Tag.bigNegative : Tag.bigPositive)
+        self.head(.tag, number.isNegative ? DaxCBORTag.bigNegative : DaxCBORTag.bigPositive)
         self.string(.bytes, bytes, bytes.indices)
     }
 }

@@ -1,15 +1,16 @@
 import DataModel
 import DynamoAPI
 
-/// A number as a sort key: bytes that sort as the numbers do.
+/// The order-preserving byte encoding of a numeric sort key.
 ///
-/// The number is 0.*digits* × 10^*exponent*. A first byte tells sign and exponent, or that four
-/// bytes of exponent follow. Then come ten bits for each three digits, and ten that end them and
-/// tell how many digits the last group has. In a negative number all of these count downwards.
+/// The number is 0.*digits* × 10^*exponent*. The first byte holds the sign and exponent, or
+/// indicates that a four-byte exponent follows. Each group of three digits takes ten bits, and a
+/// ten-bit terminator gives the length of the last group. All fields are inverted for negative
+/// numbers.
 enum OrderedDecimal {
     private static let zero: UInt8 = 0x80
     private static let shortExponents = -62...61
-    /// Groups below this are ends.
+    /// The smallest digit group value; lower values are terminators.
     private static let groupMin = 12
 
     static func read(_ bytes: UnsafeRawBufferPointer) throws(ServiceError) -> DecimalNumber {
@@ -45,7 +46,8 @@ enum OrderedDecimal {
         guard number != .zero else { return out.append(Self.zero) }
         let (all, scale) = number.parts
         let exponent = all.count - scale
-        // With its zeros a client spells 100 as DynamoDB does, but it takes only so many digits.
+        // Keep trailing zeros, up to the clients' digit limit, so that they format 100 as DynamoDB
+        // does.
         var digits = Array(all.prefix(ItemLimits.numberDigitsMax))
         let flip: UInt8 = number.isNegative ? 0xFF : 0
         if Self.shortExponents.contains(exponent) {

@@ -5,8 +5,8 @@ import DynamoAPI
 extension CBORWriter {
     mutating func value(_ value: PackedValue) {
         switch value.type {
-        case .null: self.mark(Mark.null)
-        case .bool: self.mark(value.bool == true ? Mark.yes : Mark.no)
+        case .null: self.byte(CBORMarker.null)
+        case .bool: self.byte(value.bool == true ? CBORMarker.yes : CBORMarker.no)
         case .string, .number, .binary: self.scalar(value.type, value.bytes, value.payload)
         case .list:
             self.begin(.array, value.count)
@@ -14,9 +14,9 @@ extension CBORWriter {
         case .map:
             self.begin(.map, value.count)
             self.entries(value.entries)
-        case .stringSet: self.set(Tag.stringSet, of: .string, value)
-        case .numberSet: self.set(Tag.numberSet, of: .number, value)
-        case .binarySet: self.set(Tag.binarySet, of: .binary, value)
+        case .stringSet: self.writeSet(DaxCBORTag.stringSet, of: .string, value)
+        case .numberSet: self.writeSet(DaxCBORTag.numberSet, of: .number, value)
+        case .binarySet: self.writeSet(DaxCBORTag.binarySet, of: .binary, value)
         }
     }
 
@@ -29,7 +29,7 @@ extension CBORWriter {
         }
     }
 
-    private mutating func set(_ tag: UInt64, of type: AttributeType, _ value: PackedValue) {
+    private mutating func writeSet(_ tag: UInt64, of type: AttributeType, _ value: PackedValue) {
         self.head(.tag, tag)
         self.begin(.array, value.count)
         for member in value.members { self.scalar(type, value.bytes, member) }
@@ -45,10 +45,10 @@ extension CBORWriter {
     /// The key of an item; see ``CBORCursor/key(_:others:)``.
     mutating func key(of item: Item, _ schema: KeySchema) throws(ServiceError) {
         let start = self.bytes.count
-        for (place, attribute) in schema.attributes.enumerated() {
+        for (index, attribute) in schema.attributes.enumerated() {
             guard let value = item[attribute.name], value.type == attribute.type.attributeType
-            else { throw .otherKey }
-            if place == 0, schema.sortKey != nil || attribute.type == .number {
+            else { throw .keySchemaChanged }
+            if index == 0, schema.sortKey != nil || attribute.type == .number {
                 self.value(value)
             } else if let number = value.number {
                 OrderedDecimal.append(number, to: &self.bytes)
@@ -56,20 +56,21 @@ extension CBORWriter {
                 self.bytes += value.bytes[value.payload]
             }
         }
-        self.wrap(from: start)
+        self.wrapInByteString(from: start)
     }
 
     mutating func indexKey(_ key: Item) {
         let start = self.bytes.count
-        // The Go client takes no map that tells its length.
-        self.mark(Mark.openMap)
+        // The Go client accepts only an indefinite-length map here.
+        self.byte(CBORMarker.openMap)
         self.entries(key.entries)
-        self.mark(Mark.stop)
-        self.wrap(from: start)
+        self.byte(CBORMarker.stop)
+        self.wrapInByteString(from: start)
     }
 
-    /// The attributes that are not of `key`: the number of their list, then their values, which
-    /// `areNumbered` makes a map by their positions.
+    /// Writes the non-key attributes as an attribute list number followed by the values.
+    ///
+    /// With `areNumbered`, the values form a map keyed by position.
     mutating func attributes(
         of item: Item,
         without key: KeySchema?,
@@ -81,14 +82,14 @@ extension CBORWriter {
             return entry.isNamed(key.partitionKey.name)
                 || key.sortKey.map { entry.isNamed($0.name) } == true
         }
-        // The list is written where the values will be, only to be looked up.
+        // Use the output buffer as scratch space to look up the list.
         let start = self.bytes.count
         var count = 0
         for entry in item.entries where !isKey(entry) {
             self.string(.text, entry.value.bytes, entry.nameRange)
             count += 1
         }
-        let number = try self.bytes.reading { (bytes) throws(ServiceError) in
+        let number = try self.bytes.withRawBuffer { (bytes) throws(ServiceError) in
             try lists.number(of: UnsafeRawBufferPointer(rebasing: bytes[start...]))
         }
         self.bytes.removeLast(self.bytes.count - start)
@@ -100,6 +101,6 @@ extension CBORWriter {
             self.value(entry.value)
             position += 1
         }
-        self.wrap(from: start)
+        self.wrapInByteString(from: start)
     }
 }

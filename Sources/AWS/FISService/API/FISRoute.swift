@@ -1,6 +1,6 @@
 public import AWSProtocols
 
-/// Which operation a call means, by its method and path.
+/// Maps a call's HTTP method and path to a FIS operation.
 public struct FISRoute: Sendable {
     enum Operation: String {
         case createTemplate = "CreateExperimentTemplate"
@@ -47,12 +47,12 @@ public struct FISRoute: Sendable {
     ]
 
     let operation: Operation?
-    /// What the path names; empty for nothing.
+    /// The resource ID in the path, or an empty string.
     let id: String
 
     public init(_ call: ServiceCall) {
         var path = call.segments
-        // Some SDKs leave the slash in an ARN as it is.
+        // Some SDKs do not escape the slash in an ARN.
         if path.first == "tags", path.count > 2 {
             path = ["tags", path.dropFirst().joined(separator: "/")]
         }
@@ -61,6 +61,6 @@ public struct FISRoute: Sendable {
         self.operation = Self.operations[call.method + " " + path.joined(separator: "/")]
     }
 
-    /// As the service's model and IAM have it; nil for what FIS does not serve here.
+    /// The operation's name in the service model and IAM, or nil if it is unsupported.
     public var name: String? { self.operation?.rawValue }
 }

@@ -2,9 +2,9 @@ public import AWSProtocols
 import JSON
 public import Primitives
 
-/// Who carries out each operation, and those that only tell what Atoll knows.
+/// Request dispatch, and the operations that describe the supported actions and resource types.
 extension FaultInjector {
-    public mutating func answer(_ call: ServiceCall, at now: WallTime) -> ServiceReply {
+    public mutating func respond(to call: ServiceCall, at now: WallTime) -> ServiceReply {
         do throws(ServiceFailure) {
             return ServiceReply(try self.result(of: call, at: now), .restJSON)
         } catch {
@@ -18,7 +18,7 @@ extension FaultInjector {
     ) throws(ServiceFailure) -> JSONValue {
         let route = FISRoute(call)
         let id = route.id
-        let body = try Members(call.json, "The request")
+        let body = try FISInput(call.json, "The request")
         switch route.operation {
         case .createTemplate: return try self.createTemplate(body, at: now)
         case .listTemplates: return try self.listTemplates(call)
@@ -32,17 +32,17 @@ extension FaultInjector {
         case .resolvedTargets: return try self.resolvedTargets(id, call)
         case .getLever: return try self.getLever(id)
         case .updateLever: return try self.updateLever(id, body, at: now)
-        case .listTags: return ["tags": try self.retag(id) { _ in }]
+        case .listTags: return ["tags": try self.updateTags(id) { _ in }]
         case .tag:
             let added = try body.tags().members ?? []
-            _ = try self.retag(id) { for tag in added { $0[tag.name] = tag.value } }
+            _ = try self.updateTags(id) { for tag in added { $0[tag.name] = tag.value } }
             return [:]
         case .untag:
-            _ = try self.retag(id) { for key in call.values("tagKeys") { $0[key] = nil } }
+            _ = try self.updateTags(id) { for key in call.values("tagKeys") { $0[key] = nil } }
             return [:]
-        case .listActions, .getAction: return try self.actions(id, call)
+        case .listActions, .getAction: return try self.describeActions(id, call)
         case .listResourceTypes, .getResourceType:
-            return try self.resourceTypes(id, call)
+            return try self.describeResourceTypes(id, call)
         case nil where call.segments.contains("targetAccountConfigurations"):
             throw .invalid("Atoll has one account, which every experiment targets.")
         case nil:
@@ -51,40 +51,40 @@ extension FaultInjector {
         }
     }
 
-    /// One of them, or without an id the list.
-    private func actions(_ id: String, _ call: ServiceCall) throws(ServiceFailure) -> JSONValue {
-        let all = ActionType.all.map { (key: $0.id, json: $0.json(in: self.region)) }
+    /// Returns one action, or lists all if `id` is empty.
+    private func describeActions(_ id: String, _ call: ServiceCall) throws(ServiceFailure) -> JSONValue {
+        let all = FISActionType.all.map { (key: $0.id, json: $0.json(in: self.region)) }
         guard !id.isEmpty else {
             let members = ["id", "arn", "description", "targets", "tags"]
-            return try Page.of(all.map { ($0.key, $0.json.keeping(members)) }, as: "actions", call)
+            return try FISPagination.page(all.map { ($0.key, $0.json.keeping(members)) }, as: "actions", call)
         }
-        try Members.check(id, "id", max: 128)
+        try FISInput.checkLength(of: id, name: "id", max: 128)
         guard let action = all.first(where: { $0.key == id }) else {
             throw .notFound("Action with ID \(id) not found.")
         }
         return ["action": action.json]
     }
 
-    /// One of them, or without an id the list.
-    private func resourceTypes(
+    /// Returns one resource type, or lists all if `id` is empty.
+    private func describeResourceTypes(
         _ id: String,
         _ call: ServiceCall
     ) throws(ServiceFailure) -> JSONValue {
         guard !id.isEmpty else {
-            let all = ResourceType.allCases.map {
+            let all = FISResourceType.allCases.map {
                 (key: $0.rawValue, json: $0.json.keeping(["resourceType", "description"]))
             }
-            return try Page.of(all, as: "targetResourceTypes", call)
+            return try FISPagination.page(all, as: "targetResourceTypes", call)
         }
-        try Members.check(id, "resourceType", max: 128)
-        guard let type = ResourceType(rawValue: id) else {
+        try FISInput.checkLength(of: id, name: "resourceType", max: 128)
+        guard let type = FISResourceType(rawValue: id) else {
             throw .notFound("Target resource type \(id) not found.")
         }
         return ["targetResourceType": type.json]
     }
 
-    /// Changes the tags of a template or an experiment, and tells them.
-    private mutating func retag(
+    /// Changes the tags of a template or experiment and returns the result.
+    private mutating func updateTags(
         _ arn: String,
         _ change: (inout JSONValue) -> Void
     ) throws(ServiceFailure) -> JSONValue {
@@ -97,7 +97,7 @@ extension FaultInjector {
         var tags = records[index].json["tags"] ?? [:]
         change(&tags)
         guard tags != records[index].json["tags"] else { return tags }
-        records[index].json["tags"] = try Members(["tags": tags], "The request").tags()
+        records[index].json["tags"] = try FISInput(["tags": tags], "The request").tags()
         if isTemplate { self.templates = records } else { self.experiments = records }
         self.revision += 1
         return tags

@@ -5,27 +5,27 @@ import Primitives
 /// The operations on experiments, and on the lever that stops them all.
 extension FaultInjector {
     mutating func startExperiment(
-        _ request: Members,
+        _ request: FISInput,
         at now: WallTime
     ) throws(ServiceFailure) -> JSONValue {
         let token = try request.required("clientToken", max: 1_024)
         let templateID = try request.required("experimentTemplateId", max: 64)
         let tags = try request.tags()
         let mode = try request.object("experimentOptions")
-            .word("actionsMode", among: ["run-all", "skip-all"])
-        if let made = self.experiments.first(where: { $0.token == token }) {
-            guard made.json["experimentTemplateId"]?.string == templateID else {
+            .choice("actionsMode", among: ["run-all", "skip-all"])
+        if let existing = self.experiments.first(where: { $0.token == token }) {
+            guard existing.json["experimentTemplateId"]?.string == templateID else {
                 throw .tokenInUse(token)
             }
-            return ["experiment": made.json]
+            return ["experiment": existing.json]
         }
-        let source = self.templates[try self.place(ofTemplate: templateID)].json
-        let template = try Template(source)
-        let minute = try Spans.minute(
-            (tags[Spans.minuteTag] ?? source["tags"]?[Spans.minuteTag])?.string
+        let source = self.templates[try self.index(ofTemplate: templateID)].json
+        let template = try ExperimentTemplate(source)
+        let minute = try FISDurations.minuteLength(
+            (tags[FISDurations.minuteTag] ?? source["tags"]?[FISDurations.minuteTag])?.string
         )
-        guard self.active.count < Quotas.activeExperimentsMax else {
-            throw .quota("active experiments", Quotas.activeExperimentsMax)
+        guard self.active.count < FISQuotas.activeExperimentsMax else {
+            throw .quotaExceeded("active experiments", FISQuotas.activeExperimentsMax)
         }
         var json = template.json
         json["description"] = nil
@@ -34,26 +34,26 @@ extension FaultInjector {
         json["startTime"] = .seconds(now)
         json["tags"] = tags
         json["targetAccountConfigurationsCount"] = 0
-        let record = self.record("EXP", "experiment", json, token: token, at: now)
-        self.makeRoom()
+        let record = self.makeRecord(prefix: "EXP", kind: "experiment", members: json, token: token, at: now)
+        self.evictOldestExperiment()
         self.experiments.append(record)
         self.active.append(
             Experiment(id: record.id, template, minute: minute, skipsAll: mode == "skip-all")
         )
         let isBarred = self.lever.isEngaged
-        self.change(record.id) { if isBarred { $0.stop(Self.engaged, as: .cancelled, at: now) } }
+        self.updateExperiment(record.id) { if isBarred { $0.stop(Self.engaged, as: .cancelled, at: now) } }
         return try self.getExperiment(record.id)
     }
 
-    private mutating func makeRoom() {
-        guard self.experiments.count >= Quotas.experimentsKeptMax,
+    private mutating func evictOldestExperiment() {
+        guard self.experiments.count >= FISQuotas.experimentsKeptMax,
             let oldest = self.experiments.firstIndex(where: { $0.status?.isFinal == true })
         else { return }
         self.experiments.remove(at: oldest)
     }
 
-    private func experiment(_ id: String) throws(ServiceFailure) -> Record {
-        try Members.check(id, "id", max: 64)
+    private func experiment(_ id: String) throws(ServiceFailure) -> FISRecord {
+        try FISInput.checkLength(of: id, name: "id", max: 64)
         guard let record = self.experiments.first(where: { $0.id == id }) else {
             throw .notFound("Experiment with ID \(id) not found.")
         }
@@ -66,7 +66,7 @@ extension FaultInjector {
 
     func listExperiments(_ call: ServiceCall) throws(ServiceFailure) -> JSONValue {
         let wanted = call.value("experimentTemplateId")
-        try Members.check(wanted ?? "", "experimentTemplateId", max: 64)
+        try FISInput.checkLength(of: wanted ?? "", name: "experimentTemplateId", max: 64)
         let members = [
             "id", "arn", "experimentTemplateId", "state", "creationTime", "tags",
             "experimentOptions",
@@ -74,7 +74,7 @@ extension FaultInjector {
         let records = self.experiments.filter {
             wanted == nil || $0.json["experimentTemplateId"]?.string == wanted
         }
-        return try Page.of(records.map { $0.item(members) }, as: "experiments", call)
+        return try FISPagination.page(records.map { $0.listEntry(members) }, as: "experiments", call)
     }
 
     mutating func stopExperiment(
@@ -84,13 +84,13 @@ extension FaultInjector {
         guard try self.experiment(id).status?.isFinal == false else {
             throw .invalid("Cannot modify the state of an experiment in final state: \(id).")
         }
-        self.change(id) { $0.stop("Experiment halted by user.", at: now) }
+        self.updateExperiment(id) { $0.stop("Experiment halted by user.", at: now) }
         return try self.getExperiment(id)
     }
 
     func resolvedTargets(_ id: String, _ call: ServiceCall) throws(ServiceFailure) -> JSONValue {
-        try Members.check(id, "experimentId", max: 64)
-        // The service words it otherwise here than for GetExperiment.
+        try FISInput.checkLength(of: id, name: "experimentId", max: 64)
+        // FIS uses a different message here than for GetExperiment.
         guard let record = try? self.experiment(id) else { throw .notFound("Experiment not found") }
         guard record.resolved != nil || record.status?.isFinal == true else {
             throw .invalid("Target resolution is ongoing. Retry after target resolution ends.")
@@ -99,7 +99,7 @@ extension FaultInjector {
         let items = (record.resolved ?? []).enumerated()
             .filter { wanted == nil || $0.element["targetName"]?.string == wanted }
             .map { (key: $0.offset, json: $0.element) }
-        return try Page.of(items, as: "resolvedTargets", call)
+        return try FISPagination.page(items, as: "resolvedTargets", call)
     }
 
     // MARK: The safety lever
@@ -118,13 +118,13 @@ extension FaultInjector {
 
     mutating func updateLever(
         _ id: String,
-        _ request: Members,
+        _ request: FISInput,
         at now: WallTime
     ) throws(ServiceFailure) -> JSONValue {
         _ = try self.getLever(id)
         let state = try request.object("state")
         _ = try state.required("status", max: 64)
-        let engages = try state.word("status", among: ["engaged", "disengaged"]) == "engaged"
+        let engages = try state.choice("status", among: ["engaged", "disengaged"]) == "engaged"
         let reason = try state.required("reason", max: 512)
         guard engages != self.lever.isEngaged else {
             throw .conflict("Cannot update Safety Lever reason without a status change")

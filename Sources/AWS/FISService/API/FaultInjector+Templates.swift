@@ -11,29 +11,29 @@ extension ServiceFailure {
 /// The operations on templates.
 extension FaultInjector {
     mutating func createTemplate(
-        _ request: Members,
+        _ request: FISInput,
         at now: WallTime
     ) throws(ServiceFailure) -> JSONValue {
         let token = try request.required("clientToken", max: 1_024)
-        var json = try Template(request.json).json
-        if let made = self.templates.first(where: { $0.token == token }) {
-            let isSame = Template.memberNames.allSatisfy { made.json[$0] == json[$0] }
+        var json = try ExperimentTemplate(request.json).json
+        if let existing = self.templates.first(where: { $0.token == token }) {
+            let isSame = ExperimentTemplate.memberNames.allSatisfy { existing.json[$0] == json[$0] }
             guard isSame else { throw .tokenInUse(token) }
-            return ["experimentTemplate": made.json]
+            return ["experimentTemplate": existing.json]
         }
-        guard self.templates.count < Quotas.templatesMax else {
-            throw .quota("experiment templates", Quotas.templatesMax)
+        guard self.templates.count < FISQuotas.templatesMax else {
+            throw .quotaExceeded("experiment templates", FISQuotas.templatesMax)
         }
         json["tags"] = try request.tags()
         json["lastUpdateTime"] = .seconds(now)
         json["targetAccountConfigurationsCount"] = 0
-        let record = self.record("EXT", "experiment-template", json, token: token, at: now)
+        let record = self.makeRecord(prefix: "EXT", kind: "experiment-template", members: json, token: token, at: now)
         self.templates.append(record)
         return ["experimentTemplate": record.json]
     }
 
-    func place(ofTemplate id: String) throws(ServiceFailure) -> Int {
-        try Members.check(id, "id", max: 64)
+    func index(ofTemplate id: String) throws(ServiceFailure) -> Int {
+        try FISInput.checkLength(of: id, name: "id", max: 64)
         guard let index = self.templates.firstIndex(where: { $0.id == id }) else {
             throw .notFound("ExperimentTemplate not found.")
         }
@@ -41,29 +41,29 @@ extension FaultInjector {
     }
 
     func getTemplate(_ id: String) throws(ServiceFailure) -> JSONValue {
-        ["experimentTemplate": self.templates[try self.place(ofTemplate: id)].json]
+        ["experimentTemplate": self.templates[try self.index(ofTemplate: id)].json]
     }
 
     func listTemplates(_ call: ServiceCall) throws(ServiceFailure) -> JSONValue {
         let members = ["id", "arn", "description", "creationTime", "lastUpdateTime", "tags"]
-        return try Page.of(self.templates.map { $0.item(members) }, as: "experimentTemplates", call)
+        return try FISPagination.page(self.templates.map { $0.listEntry(members) }, as: "experimentTemplates", call)
     }
 
-    /// A member that is given takes the place of the old one; experiments under way keep theirs.
+    /// Replaces the given members of a template, without affecting running experiments.
     mutating func updateTemplate(
         _ id: String,
-        _ request: Members,
+        _ request: FISInput,
         at now: WallTime
     ) throws(ServiceFailure) -> JSONValue {
-        let index = try self.place(ofTemplate: id)
+        let index = try self.index(ofTemplate: id)
         var json = self.templates[index].json
-        for name in Template.memberNames where name != "experimentOptions" {
+        for name in ExperimentTemplate.memberNames where name != "experimentOptions" {
             json[name] = request[name] ?? json[name]
         }
         if let mode = try request.object("experimentOptions")["emptyTargetResolutionMode"] {
             json["experimentOptions"]?["emptyTargetResolutionMode"] = mode
         }
-        _ = try Template(json)
+        _ = try ExperimentTemplate(json)
         json["lastUpdateTime"] = .seconds(now)
         self.templates[index].json = json
         self.revision += 1
@@ -71,7 +71,7 @@ extension FaultInjector {
     }
 
     mutating func deleteTemplate(_ id: String) throws(ServiceFailure) -> JSONValue {
-        let index = try self.place(ofTemplate: id)
+        let index = try self.index(ofTemplate: id)
         self.revision += 1
         return ["experimentTemplate": self.templates.remove(at: index).json]
     }

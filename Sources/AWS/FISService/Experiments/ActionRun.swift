@@ -10,28 +10,28 @@ import Primitives
 ///    └─▶ skipped, cancelled
 /// ```
 struct ActionRun: Sendable {
-    /// What it does in this cluster.
-    enum Work: Equatable, Sendable {
+    /// The action's effect on this cluster.
+    enum Behavior: Equatable, Sendable {
         case wait
         case assertAlarms([String], states: [String])
         case disrupt(Disruption)
-        /// For this reason.
-        case nothing(String)
+        /// The action does nothing, for the given reason.
+        case skip(String)
     }
 
-    let action: Action
-    /// Known once the targets are resolved.
-    var work = Work.wait
-    private(set) var status = Status.pending
+    let action: FISAction
+    /// The action's behavior, which is set when the targets are resolved.
+    var behavior = Behavior.wait
+    private(set) var status = FISStatus.pending
     private var reason = "Initial state."
     private(set) var startedAt: WallTime?
     private var endedAt: WallTime?
-    /// What its host told of its fault.
+    /// The host's description of the injected fault.
     var fault: JSONValue?
 
-    init(_ action: Action) { self.action = action }
+    init(_ action: FISAction) { self.action = action }
 
-    mutating func become(_ status: Status, _ reason: String, at now: WallTime) {
+    mutating func transition(to status: FISStatus, reason: String, at now: WallTime) {
         precondition(!self.status.isFinal)
         self.status = status
         self.reason = reason
@@ -39,39 +39,39 @@ struct ActionRun: Sendable {
         if status.isFinal { self.endedAt = now }
     }
 
-    /// Finds its work, given what its target stands for.
-    mutating func plan(for resources: [String], in inventory: Inventory) {
+    /// Determines the action's behavior from its resolved target resources.
+    mutating func plan(for resources: [String], in inventory: FISTargetInventory) {
         let region = inventory.region
         switch self.action.intent {
-        case .wait: self.work = .wait
-        case .assertAlarms(let arns, let states): self.work = .assertAlarms(arns, states: states)
-        case .foreign(let reason): self.work = .nothing(reason)
-        case .pauseReplication: self.work = .disrupt(.pauseReplication(of: resources, in: region))
+        case .wait: self.behavior = .wait
+        case .assertAlarms(let arns, let states): self.behavior = .assertAlarms(arns, states: states)
+        case .unsupported(let reason): self.behavior = .skip(reason)
+        case .pauseReplication: self.behavior = .disrupt(.pauseReplication(of: resources, in: region))
         case .disrupt(let scope):
             if scope != "dynamodb", resources.count == 1, inventory.zones.count > 1 {
-                self.work = .disrupt(.isolate(zone: resources[0]))
+                self.behavior = .disrupt(.isolate(zone: resources[0]))
             } else if scope == "availability-zone" {
-                self.work = .nothing("Only one zone of several can be cut off.")
+                self.behavior = .skip("Only one zone of several can be cut off.")
             } else {
-                self.work = .disrupt(.silence(region))
+                self.behavior = .disrupt(.silence(region))
             }
         case .disruptRegions(let named):
             let others = inventory.regions.filter { $0 != region }
             guard let other = others.first(where: { $0 == named ?? $0 }) else {
-                self.work = .nothing("The cluster has no other Region \(named ?? "at all").")
+                self.behavior = .skip("The cluster has no other Region \(named ?? "at all").")
                 return
             }
-            self.work = .disrupt(.cut(region, from: other))
+            self.behavior = .disrupt(.cut(region, from: other))
         case .errors(let plan, let named):
-            let place = named ?? region
-            self.work =
-                inventory.regions.contains(place)
-                ? .disrupt(.errors(plan, in: place))
-                : .nothing("The cluster has no Region \(place).")
+            let targetRegion = named ?? region
+            self.behavior =
+                inventory.regions.contains(targetRegion)
+                ? .disrupt(.errors(plan, in: targetRegion))
+                : .skip("The cluster has no Region \(targetRegion).")
         }
     }
 
-    /// Adds how it stands to what the template says of it; `atollFault` is ours.
+    /// Adds the action's state to its description; `atollFault` is an Atoll extension.
     func describe(into json: inout JSONValue) {
         json["state"] = ["status": .string(self.status.rawValue), "reason": .string(self.reason)]
         json["startTime"] = self.startedAt.map { .seconds($0) }

@@ -14,12 +14,12 @@ public struct Tag: Equatable, Sendable {
     public var text: String { "\(self.key)=\(self.value)" }
 }
 
-/// What there is to break, seen from an experiment's region.
-public struct Inventory: Sendable {
+/// The resources that an experiment in one region can target.
+public struct FISTargetInventory: Sendable {
     public var region: String
-    /// All of the cluster.
+    /// All regions of the cluster.
     public var regions: [String]
-    /// Of this region: `us-east-1a`.
+    /// The zones of this region, such as `us-east-1a`.
     public var zones: [String]
     public var globalTables: [(name: String, tags: [Tag])] = []
 
@@ -34,12 +34,12 @@ public struct Inventory: Sendable {
     }
 }
 
-/// Which requests get which error.
-public struct ErrorPlan: Equatable, Sendable {
+/// Specifies an error to inject and the requests that receive it.
+public struct InjectedErrorPlan: Equatable, Sendable {
     public var error: String
-    /// None means all.
+    /// The affected operations, or all if empty.
     public var operations: [String]
-    /// Nil means all.
+    /// The affected table, or all if nil.
     public var table: String?
     public var percentage: Int
 
@@ -50,17 +50,17 @@ public struct ErrorPlan: Equatable, Sendable {
     }
 }
 
-/// What an action breaks.
+/// A fault that an action injects.
 public enum Disruption: Equatable, Sendable {
-    /// To and from a region.
+    /// Pauses replication of tables to and from a region.
     case pauseReplication(of: [String], in: String)
-    /// The region's endpoint answers nobody.
+    /// Makes a region's endpoint unresponsive.
     case silence(String)
-    /// The network between a zone and everything else.
+    /// Partitions a zone from the rest of the network.
     case isolate(zone: String)
-    /// The network between two regions.
+    /// Partitions two regions from each other.
     case cut(String, from: String)
-    case errors(ErrorPlan, in: String)
+    case errors(InjectedErrorPlan, in: String)
 }
 
 /// An action of an experiment.
@@ -69,44 +69,46 @@ public struct ActionID: Hashable, Sendable {
     public var name: String
 }
 
-/// What a host must do; each but `tell` is answered, in any order.
-public enum Effect: Equatable, Sendable {
-    /// Answered by ``FaultInjector/take(_:for:at:)``, or ``FaultInjector/fail(_:because:at:)``.
-    case survey(experiment: String, withTables: Bool)
-    /// The fault heals by itself after its time; answered by `injected` or `refused`.
+/// An action for the host, which reports a result, in any order, for each except `logEvent`.
+public enum FISEffect: Equatable, Sendable {
+    /// Completed by ``FaultInjector/resolveTargets(in:for:at:)`` or
+    /// ``FaultInjector/fail(_:because:at:)``.
+    case fetchInventory(experiment: String, withTables: Bool)
+    /// Injects a fault that heals itself after its duration; completed by `injected` or `rejected`.
     case inject(ActionID, Disruption, lasts: Nanoseconds)
-    /// Before its time.
+    /// Heals a fault early.
     case heal(ActionID)
-    /// For people.
-    case tell(String)
+    /// Logs a message for the user.
+    case logEvent(String)
 }
 
-/// What became of an action's fault; after `injected` comes one of the last three.
-public enum FaultNews: Equatable, Sendable {
-    /// It is in force; an object with its `id`, its `title`, and whatever proves it.
+/// A change in the state of an action's fault; `injected` is followed by one of the last three
+/// cases.
+public enum FISFaultUpdate: Equatable, Sendable {
+    /// The fault is active; the object holds its `id`, its `title` and evidence of its effect.
     case injected(JSONValue)
-    /// It has not taken effect, for this reason.
-    case refused(String)
-    /// Its time is over, and it is healed.
+    /// The fault did not take effect, for the given reason.
+    case rejected(String)
+    /// The fault was healed at the end of its duration.
     case expired
-    /// It was healed before its time, by whomever.
+    /// The fault was healed early, by the experiment or externally.
     case healed
-    /// It could not be healed, for this reason.
-    case stuck(String)
+    /// The fault could not be healed, for the given reason.
+    case healFailed(String)
 }
 
-/// Where an experiment or one of its actions stands; only actions are ever skipped.
-public enum Status: String, Sendable {
+/// The status of an experiment or action; only actions can be skipped.
+public enum FISStatus: String, Sendable {
     case pending, initiating, running, stopping
     case completed, stopped, failed, cancelled, skipped
 
     public var isFinal: Bool { ![.pending, .initiating, .running, .stopping].contains(self) }
 }
 
-/// The ends of an experiment that say something of what it was run against.
-public enum Finding {
-    /// The reason of an experiment that is stopped.
+/// The experiment outcomes that indicate a problem in the system under test.
+public enum FISEndReason {
+    /// The reason of an experiment that a stop condition halted.
     public static let halted = "Experiment halted by stop condition."
-    /// The code of the error of one that has failed.
+    /// The error code of an experiment whose alarm assertion failed.
     public static let assertionFailed = "AlarmStateAssertionFailed"
 }

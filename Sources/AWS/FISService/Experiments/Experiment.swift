@@ -10,47 +10,47 @@ import Primitives
 /// ```
 struct Experiment: Sendable {
     struct State: Sendable {
-        var status: Status
+        var status: FISStatus
         var reason: String
-        /// Of a failure: what went wrong, and with which target or action.
+        /// A failure's error code and the target or action that caused it.
         var error: (code: String, location: String)?
     }
 
     let id: String
-    let template: Template
-    /// How long a minute of the template takes.
+    let template: ExperimentTemplate
+    /// The real duration of one minute in the template.
     private let minute: Nanoseconds
-    /// Targets are resolved, and nothing is done to them.
+    /// Whether this is a dry run that resolves targets but skips all actions.
     private let skipsAll: Bool
     private(set) var state = State(status: .initiating, reason: "Experiment is initiating.")
-    /// What it becomes when it has stopped.
+    /// The final state to enter once all actions have stopped.
     private var ending: State?
     private var endedAt: WallTime?
     private var runs: [ActionRun]
-    /// What the targets stand for; nil until that is known.
-    private(set) var resolved: [(target: Target, resource: String)]?
-    /// For its host to take.
-    var effects: [Effect] = []
+    /// The resolved target resources, or nil before resolution.
+    private(set) var resolved: [(target: FISTarget, resource: String)]?
+    /// The effects that the host has yet to collect.
+    var effects: [FISEffect] = []
 
-    init(id: String, _ template: Template, minute: Nanoseconds, skipsAll: Bool) {
+    init(id: String, _ template: ExperimentTemplate, minute: Nanoseconds, skipsAll: Bool) {
         self.id = id
         self.template = template
         self.minute = minute
         self.skipsAll = skipsAll
         self.runs = template.actions.map(ActionRun.init)
-        let withTables = template.targets.contains(where: \.isOfTables)
-        self.effects = [.survey(experiment: id, withTables: withTables)]
+        let withTables = template.targets.contains(where: \.targetsTables)
+        self.effects = [.fetchInventory(experiment: id, withTables: withTables)]
     }
 
     // MARK: Targets
 
     private static let emptySet = "Target resolution returned empty set. "
 
-    /// Resolves all targets, once: nothing is broken of an experiment that cannot be run whole.
-    mutating func resolve(in inventory: Inventory, _ random: inout SplitMix64, at now: WallTime) {
+    /// Resolves all targets up front, so that an experiment that cannot run fully injects no fault.
+    mutating func resolveTargets(in inventory: FISTargetInventory, _ random: inout SplitMix64, at now: WallTime) {
         guard self.state.status == .initiating, self.resolved == nil else { return }
         let targets = self.template.targets.map { ($0, $0.resolve(in: inventory, &random)) }
-        self.resolved = targets.flatMap { target, resolution -> [(Target, String)] in
+        self.resolved = targets.flatMap { target, resolution -> [(FISTarget, String)] in
             guard case .found(let names) = resolution else { return [] }
             return names.map { (target, $0) }
         }
@@ -59,59 +59,59 @@ struct Experiment: Sendable {
             var isFatal = !self.template.skipsEmptyTargets
             switch targets.first(where: { $0.0.name == action.target })?.1 ?? .found([]) {
             case .found(let names): self.runs[index].plan(for: names, in: inventory)
-            case .empty(let reason): self.runs[index].work = .nothing(reason)
+            case .empty(let reason): self.runs[index].behavior = .skip(reason)
             case .missing(let reason):
-                self.runs[index].work = .nothing(reason)
+                self.runs[index].behavior = .skip(reason)
                 isFatal = true
             }
-            guard isFatal, case .nothing(let reason) = self.runs[index].work else { continue }
-            let place = action.target ?? action.name
-            return self.fail(Self.emptySet + reason, "EmptyTarget", in: place, at: now)
+            guard isFatal, case .skip(let reason) = self.runs[index].behavior else { continue }
+            let location = action.target ?? action.name
+            return self.fail(reason: Self.emptySet + reason, code: "EmptyTarget", in: location, at: now)
         }
     }
 
     // MARK: Time
 
-    /// Does what is due; `alarms` are states by ARN, without those that are not there.
+    /// Runs the steps that are due; `alarms` maps the ARNs of existing alarms to their states.
     mutating func advance(to now: WallTime, alarms: [String: String]) {
         if self.state.status == .initiating, self.resolved != nil { self.begin(alarms, at: now) }
         guard self.state.status == .running else { return }
         if let arn = self.template.stopAlarms.first(where: { alarms[$0] == "ALARM" }) {
-            self.tell("stopped by the alarm \(ARNParts(arn)?.name ?? arn)")
-            return self.stop(Finding.halted, at: now)
+            self.logEvent("stopped by the alarm \(ARNParts(arn)?.name ?? arn)")
+            return self.stop(FISEndReason.halted, at: now)
         }
-        // Without its guard it must not go on.
+        // The experiment must not continue without its stop condition.
         if let arn = self.template.stopAlarms.first(where: { alarms[$0] == nil }) {
-            return self.failCondition("The alarm \(arn) was deleted.", at: now)
+            return self.failStopCondition("The alarm \(arn) was deleted.", at: now)
         }
-        // What ends at once lets others start at once.
+        // An action that completes immediately may unblock others in the same call.
         while self.state.status == .running,
             let index = self.runs.indices.first(where: { self.isDue($0, at: now) })
         {
-            self.step(index, alarms, at: now)
+            self.advanceAction(index, alarms, at: now)
         }
-        self.conclude(at: now)
+        self.finishIfDone(at: now)
     }
 
     private mutating func begin(_ alarms: [String: String], at now: WallTime) {
-        let unwell = self.template.stopAlarms.filter { alarms[$0] != "OK" }
-        guard unwell.isEmpty else {
-            let list = unwell.joined(separator: ", ")
-            return self.failCondition(
+        let notOK = self.template.stopAlarms.filter { alarms[$0] != "OK" }
+        guard notOK.isEmpty else {
+            let list = notOK.joined(separator: ", ")
+            return self.failStopCondition(
                 "The following alarms were not in state OK: [\(list)]",
                 at: now
             )
         }
         self.state = State(status: .running, reason: "Experiment is running.")
-        self.tell("running: \(self.template.description)")
+        self.logEvent("running: \(self.template.description)")
     }
 
-    private func length(of run: ActionRun) -> Nanoseconds { run.action.seconds * self.minute / 60 }
+    private func duration(of run: ActionRun) -> Nanoseconds { run.action.seconds * self.minute / 60 }
 
     private func isDue(_ index: Int, at now: WallTime) -> Bool {
         let run = self.runs[index]
-        if run.status == .running, run.work == .wait, let start = run.startedAt {
-            return start.nanoseconds + self.length(of: run) <= now.nanoseconds
+        if run.status == .running, run.behavior == .wait, let start = run.startedAt {
+            return start.nanoseconds + self.duration(of: run) <= now.nanoseconds
         }
         return run.status == .pending
             && !self.runs.contains {
@@ -119,38 +119,38 @@ struct Experiment: Sendable {
             }
     }
 
-    private mutating func step(_ index: Int, _ alarms: [String: String], at now: WallTime) {
+    private mutating func advanceAction(_ index: Int, _ alarms: [String: String], at now: WallTime) {
         let run = self.runs[index]
-        if run.status == .running { return self.complete(index, at: now) }
-        switch run.work {
-        case .nothing(let reason):
-            self.runs[index].become(.skipped, Self.emptySet + reason, at: now)
-            self.tell("\(run.action.name) is skipped: \(reason)")
+        if run.status == .running { return self.completeAction(index, at: now) }
+        switch run.behavior {
+        case .skip(let reason):
+            self.runs[index].transition(to: .skipped, reason: Self.emptySet + reason, at: now)
+            self.logEvent("\(run.action.name) is skipped: \(reason)")
         case _ where self.skipsAll:
-            self.runs[index].become(
-                .skipped,
-                "Action was skipped: actionsMode is skip-all.",
+            self.runs[index].transition(
+                to: .skipped,
+                reason: "Action was skipped: actionsMode is skip-all.",
                 at: now
             )
-        case .wait: self.runs[index].become(.running, "Action is running.", at: now)
+        case .wait: self.runs[index].transition(to: .running, reason: "Action is running.", at: now)
         case .disrupt(let disruption):
-            self.runs[index].become(.initiating, "Action is initiating.", at: now)
-            self.effects.append(.inject(self.id(index), disruption, lasts: self.length(of: run)))
+            self.runs[index].transition(to: .initiating, reason: "Action is initiating.", at: now)
+            self.effects.append(.inject(self.id(index), disruption, lasts: self.duration(of: run)))
         case .assertAlarms(let arns, let states):
-            guard let odd = arns.first(where: { !states.contains(alarms[$0] ?? "") }) else {
-                return self.complete(index, at: now)
+            guard let mismatch = arns.first(where: { !states.contains(alarms[$0] ?? "") }) else {
+                return self.completeAction(index, at: now)
             }
-            guard let state = alarms[odd] else {
-                return self.fail(index, "There is no alarm \(odd).", "AlarmNotFound", at: now)
+            guard let state = alarms[mismatch] else {
+                return self.failAction(index, reason: "There is no alarm \(mismatch).", code: "AlarmNotFound", at: now)
             }
             let wanted = states.joined(separator: " or ")
-            let reason = "The alarm \(odd) is in state \(state), not \(wanted)."
-            self.fail(index, reason, Finding.assertionFailed, at: now)
+            let reason = "The alarm \(mismatch) is in state \(state), not \(wanted)."
+            self.failAction(index, reason: reason, code: FISEndReason.assertionFailed, at: now)
         }
     }
 
-    private mutating func complete(_ index: Int, at now: WallTime) {
-        self.runs[index].become(.completed, "Action was completed.", at: now)
+    private mutating func completeAction(_ index: Int, at now: WallTime) {
+        self.runs[index].transition(to: .completed, reason: "Action was completed.", at: now)
     }
 
     // MARK: Faults
@@ -160,99 +160,99 @@ struct Experiment: Sendable {
     }
 
     /// Whether an action's fault is still to be injected.
-    func wants(_ name: String) -> Bool {
+    func needsInjection(_ name: String) -> Bool {
         self.runs.contains { $0.action.name == name && $0.status == .initiating }
     }
 
-    mutating func take(_ news: FaultNews, of name: String, at now: WallTime) {
+    mutating func handleFaultUpdate(_ update: FISFaultUpdate, of name: String, at now: WallTime) {
         guard let index = self.runs.firstIndex(where: { $0.action.name == name }),
             !self.runs[index].status.isFinal
         else { return }
         let isStopping = self.runs[index].status == .stopping
         let fault = self.runs[index].fault?["id"]?.string ?? ""
-        switch news {
+        switch update {
         case .injected(let fault):
             self.runs[index].fault = fault
             let id = fault["id"]?.string ?? ""
-            self.tell("\(name) is \(id)")
+            self.logEvent("\(name) is \(id)")
             guard !isStopping else { return self.effects.append(.heal(self.id(index))) }
             let reason = "Action is running as fault \(id): \(fault["title"]?.string ?? "")."
-            self.runs[index].become(.running, reason, at: now)
-        case .stuck(let why):
+            self.runs[index].transition(to: .running, reason: reason, at: now)
+        case .healFailed(let why):
             let reason =
                 "Recovery from fault \(fault) could not be verified: \(why). Try: atoll heal "
                 + "\(fault)"
-            self.fail(index, reason, "FaultNotHealed", at: now)
-        case _ where isStopping: self.runs[index].become(.stopped, "Action was stopped.", at: now)
-        case .refused(let why):
-            self.fail(index, "The fault did not take effect: \(why).", "FaultRefused", at: now)
-        case .expired: self.complete(index, at: now)
+            self.failAction(index, reason: reason, code: "FaultNotHealed", at: now)
+        case _ where isStopping: self.runs[index].transition(to: .stopped, reason: "Action was stopped.", at: now)
+        case .rejected(let why):
+            self.failAction(index, reason: "The fault did not take effect: \(why).", code: "FaultRefused", at: now)
+        case .expired: self.completeAction(index, at: now)
         case .healed:
-            // Who mends the cluster does not want the next action to break it again.
+            // A user who heals the cluster does not want the next action to break it again.
             let reason = "Fault \(fault) was healed manually, or its target left the cluster."
-            self.runs[index].become(.stopped, reason, at: now)
+            self.runs[index].transition(to: .stopped, reason: reason, at: now)
             self.stop(reason, at: now)
         }
-        self.conclude(at: now)
+        self.finishIfDone(at: now)
     }
 
-    // MARK: Ends
+    // MARK: Termination
 
-    mutating func stop(_ reason: String, as status: Status = .stopped, at now: WallTime) {
+    mutating func stop(_ reason: String, as status: FISStatus = .stopped, at now: WallTime) {
         self.end(State(status: status, reason: reason), at: now)
     }
 
-    mutating func fail(_ reason: String, _ code: String, in place: String, at now: WallTime) {
-        self.end(State(status: .failed, reason: reason, error: (code, place)), at: now)
+    mutating func fail(reason: String, code: String, in location: String, at now: WallTime) {
+        self.end(State(status: .failed, reason: reason, error: (code, location)), at: now)
     }
 
-    private mutating func failCondition(_ why: String, at now: WallTime) {
+    private mutating func failStopCondition(_ why: String, at now: WallTime) {
         let reason = "Error while handling stop condition for experiment: \(self.id). \(why)"
-        self.fail(reason, "StopConditionError", in: "stopConditions", at: now)
+        self.fail(reason: reason, code: "StopConditionError", in: "stopConditions", at: now)
     }
 
-    private mutating func fail(_ index: Int, _ reason: String, _ code: String, at now: WallTime) {
-        self.runs[index].become(.failed, reason, at: now)
-        self.fail(reason, code, in: self.runs[index].action.name, at: now)
+    private mutating func failAction(_ index: Int, reason: String, code: String, at now: WallTime) {
+        self.runs[index].transition(to: .failed, reason: reason, at: now)
+        self.fail(reason: reason, code: code, in: self.runs[index].action.name, at: now)
     }
 
     private mutating func end(_ ending: State, at now: WallTime) {
         guard !self.state.status.isFinal else { return }
-        // "Stopped" would say that all is mended.
+        // A failure overrides a stop, because "stopped" would imply that all faults are healed.
         if self.ending == nil || ending.status == .failed && self.ending?.status != .failed {
             self.ending = ending
         }
         self.state = State(status: .stopping, reason: "Stopping Experiment.")
         for (index, run) in self.runs.enumerated() {
             switch run.status {
-            case .pending: self.runs[index].become(.cancelled, "Action was cancelled.", at: now)
-            case .running where run.work == .wait:
-                self.runs[index].become(.stopped, "Action was stopped.", at: now)
+            case .pending: self.runs[index].transition(to: .cancelled, reason: "Action was cancelled.", at: now)
+            case .running where run.behavior == .wait:
+                self.runs[index].transition(to: .stopped, reason: "Action was stopped.", at: now)
             case .initiating, .running:
-                // One that is being injected is healed when it is in force.
+                // A fault that is still being injected is healed once it becomes active.
                 if run.status == .running { self.effects.append(.heal(self.id(index))) }
-                self.runs[index].become(.stopping, "Action is stopping.", at: now)
+                self.runs[index].transition(to: .stopping, reason: "Action is stopping.", at: now)
             case .stopping, .completed, .stopped, .failed, .cancelled, .skipped: break
             }
         }
-        self.conclude(at: now)
+        self.finishIfDone(at: now)
     }
 
-    private mutating func conclude(at now: WallTime) {
+    private mutating func finishIfDone(at now: WallTime) {
         guard !self.state.status.isFinal, self.runs.allSatisfy(\.status.isFinal) else { return }
         self.state = self.ending ?? State(status: .completed, reason: "Experiment completed.")
         self.endedAt = now
         let reason = self.ending.map { ": \($0.reason)" } ?? ""
-        self.tell(self.state.status.rawValue + reason)
+        self.logEvent(self.state.status.rawValue + reason)
     }
 
-    // MARK: Telling
+    // MARK: Reporting
 
-    private mutating func tell(_ text: String) {
-        self.effects.append(.tell("experiment \(self.id): \(text)"))
+    private mutating func logEvent(_ text: String) {
+        self.effects.append(.logEvent("experiment \(self.id): \(text)"))
     }
 
-    /// Writes how it stands into its description.
+    /// Writes the experiment's current state into its description.
     func describe(into json: inout JSONValue) {
         var state: JSONValue = [
             "status": .string(self.state.status.rawValue), "reason": .string(self.state.reason),

@@ -1,20 +1,21 @@
-/// The parts of an ARN that matter here; its account never does.
+/// The region and resource name of an ARN; the account is ignored.
 public struct ARNParts: Equatable, Sendable {
-    /// Nil where it has none, or a placeholder.
+    /// The region, or nil if it is empty or a placeholder.
     public let region: String?
-    /// Of the table, the alarm or the document; nil where it is a placeholder.
+    /// The name of the table, alarm or document, or nil if it is a placeholder.
     public let name: String?
 
     /// Reads `arn:aws:dynamodb:REGION:ACCOUNT:table/NAME`, or `…:alarm:NAME`.
     public init?(_ arn: String) {
         let parts = arn.split(separator: ":", maxSplits: 5, omittingEmptySubsequences: false)
         guard parts.count == 6, parts[0] == "arn" else { return nil }
-        self.region = Self.filled(String(parts[3]))
-        self.name = Self.filled(String(parts[5].drop { $0 != "/" && $0 != ":" }.dropFirst()))
+        self.region = Self.nonPlaceholder(String(parts[3]))
+        self.name = Self.nonPlaceholder(String(parts[5].drop { $0 != "/" && $0 != ":" }.dropFirst()))
     }
 
-    /// Nil for what public templates leave to their users: `<YOUR REGION>`, `{{region}}`.
-    static func filled(_ text: String?) -> String? {
+    /// Returns nil for the placeholders of public templates, such as `<YOUR REGION>` or
+    /// `{{region}}`.
+    static func nonPlaceholder(_ text: String?) -> String? {
         guard let text, let first = text.first, !"<{$".contains(first) else { return nil }
         return text
     }

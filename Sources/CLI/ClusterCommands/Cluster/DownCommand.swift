@@ -4,7 +4,7 @@ import Glibc
 
 /// `atoll down`: stops clusters and returns when nothing of them runs.
 public enum DownCommand {
-    private static let patience: UInt64 = 20_000_000_000
+    private static let timeout: UInt64 = 20_000_000_000
 
     static func run(_ command: ParsedCommand, _ console: Console) throws(ClusterError) -> Int32 {
         try ClusterDirectory.awaitStarts(of: command.value("--cluster"))
@@ -16,7 +16,7 @@ public enum DownCommand {
         }
         let running = ClusterDirectory.running
         if running.isEmpty { console.print("no cluster is running in \(ClusterDirectory.root)\n") }
-        var code = ExitCode.done
+        var code = ExitCode.success
         for state in running { code = max(code, try self.stop(state, console)) }
         return code
     }
@@ -25,45 +25,45 @@ public enum DownCommand {
         _ state: ClusterState,
         _ console: Console
     ) throws(ClusterError) -> Int32 {
-        state.mindItsInside()
+        state.restrictConnectionsIfClosed()
         do throws(ClusterError) {
             _ = try ControlClient(cluster: state).call(SupervisorAPI.shutdown)
         } catch {
-            // It may still be starting, or be stuck; the signal means the same. A stopped process
-            // does not see it.
+            // The supervisor may be starting or stuck, so signal it, and resume it in case it is
+            // suspended.
             kill(state.pid, SIGTERM)
             kill(state.pid, SIGCONT)
         }
-        guard try self.ends(state) else {
+        guard try self.waitForExit(of: state) else {
             throw ClusterError(
                 "process \(state.pid) of \(state.name) did not exit",
                 hint: "Kill it, which also stops its nodes: kill -9 \(state.pid)"
             )
         }
         let directory = ClusterDirectory(cluster: state.name)
-        guard !Files.isGone(directory.path) else {
+        guard !Files.isMissing(directory.path) else {
             console.print("stopped \(state.name); its data was deleted\n")
-            return ExitCode.done
+            return ExitCode.success
         }
         let end = ClusterState.read(from: directory) ?? state
         console.print(self.text(end, directory: directory.path))
-        return ExitCode.done
+        return ExitCode.success
     }
 
-    /// What there is to know of a cluster that has just stopped.
+    /// Returns the message for a cluster that has just stopped.
     public static func text(_ state: ClusterState, directory: String) -> String {
         var text = "stopped \(state.name); its data stays in \(directory)\n"
         if state.isAttached { text = "detached from \(state.name); no node was stopped\n" }
-        if state.start != "atoll up" { text += "to start it again: \(state.start)\n" }
+        if state.startCommand != "atoll up" { text += "to start it again: \(state.startCommand)\n" }
         guard let gap = state.historyGap else { return text }
         return text
             + "the history ends without final states: \(gap); \"atoll history check\" needs them "
             + "to check convergence, right-winner and nothing-lost\n"
     }
 
-    /// Waits for the supervisor's process; false when patience ends first.
-    private static func ends(_ state: ClusterState) throws(ClusterError) -> Bool {
-        try MainLoop.poll(for: self.patience, every: 20) {
+    /// Waits for the supervisor to exit; returns false on timeout.
+    private static func waitForExit(of state: ClusterState) throws(ClusterError) -> Bool {
+        try MainLoop.poll(for: self.timeout, every: 20) {
             ProcessTable.isAlive(state.pid, startTime: state.pidStartTime) ? nil : true
         } ?? false
     }

@@ -13,20 +13,20 @@ public enum TopologyCommand {
         return result.exitCode
     }
 
-    /// One line for a valid topology; for another one a line a fault and a count, and exit code 1.
+    /// Returns one line for a valid topology, or else its errors and exit code 1.
     public static func check(
         _ nameOrPath: String,
         files: TopologyFiles = .standard
     ) -> (output: String, exitCode: Int32) {
         self.load(nameOrPath, files) { topology in
-            let regions = Figures.count(topology.regions.count, "region")
-            let nodes = Figures.count(topology.nodes.count, "node")
+            let regions = DisplayFormat.count(topology.regions.count, "region")
+            let nodes = DisplayFormat.count(topology.nodes.count, "node")
             return "\(topology.path): ok: \(regions), \(nodes), "
                 + "replication factor \(topology.replicationFactor)\n"
         }
     }
 
-    /// The whole topology as a table or as JSON; the faults and exit code 1 when it is not valid.
+    /// Returns the topology as a table or as JSON, or else its errors and exit code 1.
     public static func show(
         _ nameOrPath: String,
         asJSON: Bool,
@@ -41,9 +41,9 @@ public enum TopologyCommand {
         _ output: (Topology) -> String
     ) -> (output: String, exitCode: Int32) {
         do throws(TopologyError) {
-            return (output(try Topology.load(nameOrPath: nameOrPath, files: files)), ExitCode.done)
+            return (output(try Topology.load(nameOrPath: nameOrPath, files: files)), ExitCode.success)
         } catch {
-            let count = error.faults.count
+            let count = error.diagnostics.count
             let total = count > 1 ? "\(count) errors\n" : ""
             return (error.description + "\n" + total, ExitCode.failed)
         }

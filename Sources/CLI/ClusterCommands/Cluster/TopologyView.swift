@@ -7,12 +7,12 @@ import Primitives
 public import Topology
 
 extension Topology {
-    /// The topology for people: a summary, nodes, round trips, and links that are not plain.
+    /// The topology as text: a summary, nodes, round trips, and impaired or asymmetric links.
     public var table: String {
         var text = "\(self.name)  (\(self.path))\n"
         text += "  replication factor \(self.replicationFactor), "
-        text += "\(Figures.count(self.partitionsPerNewTable, "partition")) per table, "
-        text += "durability \(self.durability.rawValue), stamps \(self.stamps.rawValue)\n"
+        text += "\(DisplayFormat.count(self.partitionsPerNewTable, "partition")) per table, "
+        text += "durability \(self.durability.rawValue), stamps \(self.timestamps.rawValue)\n"
         text += "  gateway http://127.0.0.1:\(self.gatewayPort), control port \(self.controlPort), "
         text += "default region \(self.region(self.defaultRegion).name)\n"
         for line in self.modeLines { text += "  \(line)\n" }
@@ -41,7 +41,7 @@ extension Topology {
         let headings = ["rank", "region", "endpoint", "nodes", "zones"]
         var table = ReportTable(indent: 2, headings: headings)
         for region in self.regions {
-            table.row([
+            table.addRow([
                 .number("\(region.id.rank)"), .plain(region.name),
                 .plain("http://127.0.0.1:\(region.port)"), .number("\(region.nodes.count)"),
                 .plain(region.zones.joined(separator: " ")),
@@ -77,7 +77,7 @@ extension Topology {
                 let far: [TableCell]? = node.host.map {
                     [.number("\(node.agentPort)"), .plain($0)]
                 }
-                table.row(cells + (far ?? []) + (hasClocks ? [.plain(Self.text(node.clock))] : []))
+                table.addRow(cells + (far ?? []) + (hasClocks ? [.plain(Self.text(node.clock))] : []))
             }
         }
         return table.rendered(.plain)
@@ -101,12 +101,12 @@ extension Topology {
                 let trip = self.roundTrip(source.id, target.id)
                 return .number(source.id == target.id ? "·" : Quantity.milliseconds(trip))
             }
-            table.row([.plain(source.name)] + cells)
+            table.addRow([.plain(source.name)] + cells)
         }
         return "  configured round-trip times, ms\n" + table.rendered(.plain)
     }
 
-    /// Links with more than a delay, and what lies between zones; empty when there is nothing.
+    /// The impaired or asymmetric links and the latency between zones; may be empty.
     private var linkTable: String {
         let headings = ["from", "to", "one way", "jitter", "loss", "bandwidth"]
         var table = ReportTable(indent: 2, headings: headings)
@@ -118,13 +118,13 @@ extension Topology {
                 guard link != LinkSettings(latency: link.latency) || link.latency != back.latency
                 else { continue }
                 isEmpty = false
-                let figures = [
+                let metrics = [
                     Quantity.text(nanoseconds: link.latency),
                     Quantity.text(nanoseconds: link.jitter),
                     Quantity.text(partsPerMillion: link.lossPerMillion),
                     link.bandwidth.map { Quantity.text(bandwidth: $0) } ?? "unlimited",
                 ]
-                table.row([.plain(source.name), .plain(target.name)] + figures.map { .number($0) })
+                table.addRow([.plain(source.name), .plain(target.name)] + metrics.map { .number($0) })
             }
         }
         var text = ""
@@ -151,7 +151,7 @@ extension Topology {
             "partitionsPerTable": .integer(self.partitionsPerNewTable),
             "immediate": .bool(self.tables.isImmediate), "anyRegion": .bool(self.servesAnyRegion),
             "durability": .string(self.durability.rawValue),
-            "stamps": .string(self.stamps.rawValue),
+            "stamps": .string(self.timestamps.rawValue),
             "defaultRegion": .string(self.region(self.defaultRegion).name),
             "gatewayPort": .integer(self.gatewayPort),
             "controlPort": .integer(self.controlPort),

@@ -5,7 +5,7 @@ import JSON
 
 /// Runs `atoll cluster upgrade`: it requests one step at a time, and prints each result.
 struct UpgradeCommand {
-    /// What `--json` prints.
+    /// The output of `--json`.
     private struct Report: Encodable {
         var done = false
         var steps: [JSONValue] = []
@@ -21,7 +21,7 @@ struct UpgradeCommand {
     private var report = Report()
 
     /// A long timeout, because the supervisor itself fails a step that makes no progress.
-    private static let patienceMilliseconds = 3_600_000
+    private static let timeoutMilliseconds = 3_600_000
 
     static func run(_ command: ParsedCommand, _ console: Console) throws(ClusterError) -> Int32 {
         guard let file = command.value("--binary") else {
@@ -34,38 +34,38 @@ struct UpgradeCommand {
         var upgrade = UpgradeCommand(command: command, console: console, client: client)
         var failure: ClusterError?
         do throws(ClusterError) { try upgrade.run(file) } catch { failure = error }
-        upgrade.end(failure)
-        return failure == nil ? ExitCode.done : ExitCode.failed
+        upgrade.printResult(failure)
+        return failure == nil ? ExitCode.success : ExitCode.failed
     }
 
     private mutating func run(_ file: String) throws(ClusterError) {
-        let shelf = ProgramShelf(ClusterDirectory(path: self.client.cluster.directory))
+        let store = BinaryStore(ClusterDirectory(path: self.client.cluster.directory))
         let program = try MainLoop.run { loop throws(ClusterError) in
-            try await shelf.add(file, on: loop)
+            try await store.add(file, on: loop)
         }
         self.report.program = program.json
         let only = self.command.value("--only")
         let steps =
-            try self.ask(UpgradeRequest { ($0.build, $0.only) = (program.build, only) }).steps ?? []
-        let count = Figures.count(steps.joined().count, "node")
-        self.say(steps.isEmpty ? "nothing to do for " : "restarting \(count) with ")
-        self.say(program.text + "\n")
+            try self.send(UpgradeRequest { ($0.build, $0.only) = (program.build, only) }).steps ?? []
+        let count = DisplayFormat.count(steps.joined().count, "node")
+        self.printText(steps.isEmpty ? "nothing to do for " : "restarting \(count) with ")
+        self.printText(program.text + "\n")
         let names = steps.map { $0.joined(separator: ", ") }
         let lines = names.enumerated().map { "  \($0.offset + 1)/\(steps.count) \($0.element)" }
         let width = lines.map(\.count).max() ?? 0
         for (nodes, line) in zip(steps, lines) {
-            self.say(line + String(repeating: " ", count: width - line.count + 2))
+            self.printText(line + String(repeating: " ", count: width - line.count + 2))
             do throws(ClusterError) {
                 let request = UpgradeRequest {
                     ($0.build, $0.nodes, $0.more) = (program.build, nodes, nodes != steps.last)
                 }
-                let step = try self.ask(request)
+                let step = try self.send(request)
                 var json = JSONValue(encoding: step)
                 json["programs"] = nil
                 self.report.steps.append(json)
-                self.say(self.text(of: step) + "\n")
+                self.printText(self.text(of: step) + "\n")
             } catch {
-                self.say(self.console.style.red("the upgrade stopped") + "\n")
+                self.printText(self.console.style.red("the upgrade stopped") + "\n")
                 let again = "To continue, run the same command again when the cluster is healthy"
                 throw ClusterError(
                     error.message,
@@ -76,10 +76,10 @@ struct UpgradeCommand {
     }
 
     /// Sends a request, and records in the report which processes run which binary.
-    private mutating func ask(_ request: UpgradeRequest) throws(ClusterError) -> UpgradeResponse {
+    private mutating func send(_ request: UpgradeRequest) throws(ClusterError) -> UpgradeResponse {
         // The previous list may be stale after this step.
         self.report.programs = .some(nil)
-        let timeout = Self.patienceMilliseconds
+        let timeout = Self.timeoutMilliseconds
         switch try self.client.attempt(SupervisorAPI.upgrade, request, timeoutMilliseconds: timeout)
         {
         case .success(let reply):
@@ -93,11 +93,11 @@ struct UpgradeCommand {
     }
 
     private func text(of step: UpgradeResponse) -> String {
-        func time(_ span: UInt64?) -> String { Figures.duration((span ?? 0) * 1_000_000) }
+        func time(_ span: UInt64?) -> String { DisplayFormat.duration((span ?? 0) * 1_000_000) }
         let style = self.console.style
-        let handed = step.handedOver.map { "transferred \(Figures.count($0, "leader")), " }
+        let transferred = step.handedOver.map { "transferred \(DisplayFormat.count($0, "leader")), " }
         let isNoticed = step.unnoticed == false
-        return (handed ?? "")
+        return (transferred ?? "")
             + "ready in \(time(step.readyMs)), caught up in \(time(step.caughtUpMs)) "
             + style.green("✓")
             + (isNoticed
@@ -106,9 +106,9 @@ struct UpgradeCommand {
                 ) : "")
     }
 
-    private mutating func end(_ failure: ClusterError?) {
+    private mutating func printResult(_ failure: ClusterError?) {
         self.report.done = failure == nil
-        self.say(ProgramView(self.report.programs.flatMap { $0 } ?? []).text)
+        self.printText(BinaryVersionView(self.report.programs.flatMap { $0 } ?? []).text)
         if let failure {
             (self.report.error, self.report.hint) = (failure.message, failure.hint)
             self.console.error(failure.message, hint: failure.hint)
@@ -116,7 +116,7 @@ struct UpgradeCommand {
         if self.command.has("--json") { self.console.print(JSONValue(encoding: self.report)) }
     }
 
-    private func say(_ text: String) {
+    private func printText(_ text: String) {
         if !self.command.has("--json") { self.console.print(text) }
     }
 }

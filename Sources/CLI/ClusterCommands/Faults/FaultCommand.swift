@@ -16,32 +16,32 @@ public enum FaultCommand {
             console.error("omitting --shape is deprecated; use --shape \(shape)")
         }
         let client = try ControlClient(for: command)
-        let view = FaultView(console.style, choice: command.choice)
-        let isForPeople = !command.has("--json")
+        let view = FaultView(console.style, clusterOption: command.clusterOption)
+        let printsText = !command.has("--json")
         switch try client.attempt(SupervisorAPI.injectFault, request, timeoutMilliseconds: 120_000)
         {
         case .failure(let error):
-            if !isForPeople { console.print(error.details) }
-            if isForPeople, let failure = try? error.details.decoded(as: FaultFailure.self) {
+            if !printsText { console.print(error.details) }
+            if printsText, let failure = try? error.details.decoded(as: FaultFailure.self) {
                 console.print(view.table(of: failure.measurements))
             }
             throw ClusterError(error.message, hint: error.hint ?? "")
         case .success(var reply):
-            if isForPeople { console.print(view.injected(reply.value)) }
+            if printsText { console.print(view.injected(reply.value)) }
             var isRebuilt = true
             // A killed node is rebuilt only after its heal.
             if reply.value.wipes, request.kind == .restart {
-                let refill = RefillView(client: client, console: console, isShown: isForPeople)
-                (isRebuilt, reply.json["refill"]) = try refill.follow(reply.value)
+                let rebuild = RefillView(client: client, console: console, isShown: printsText)
+                (isRebuilt, reply.json["refill"]) = try rebuild.follow(reply.value)
             }
-            if !isForPeople { console.print(reply.json) }
+            if !printsText { console.print(reply.json) }
             return self.exitCode(reply.value, isRebuilt: isRebuilt)
         }
     }
 
     /// An incomplete rebuild is a failure, unless `--force` allowed the loss that causes it.
     public static func exitCode(_ fault: FaultStatus, isRebuilt: Bool) -> Int32 {
-        isRebuilt || fault.hasLostData ? ExitCode.done : ExitCode.failed
+        isRebuilt || fault.hasLostData ? ExitCode.success : ExitCode.failed
     }
 
     public static func request(_ command: ParsedCommand) throws(ClusterError) -> FaultRequest {
@@ -106,7 +106,7 @@ public enum FaultCommand {
             return .disk(disk)
         case .pauseReplication:
             var pause = FaultSpec.PauseReplication { ($0.a, $0.b) = (first, second) }
-            (pause.oneWay, pause.tables, pause.key) = (oneWay, tables, try command.single("--key"))
+            (pause.oneWay, pause.tables, pause.key) = (oneWay, tables, try command.singleValue("--key"))
             return .pauseReplication(pause)
         case .pauseIndex:
             return .pauseIndex(.init { ($0.table, $0.index, $0.region) = (first, second, region) })
@@ -146,8 +146,8 @@ public enum FaultCommand {
             ($0.effect, $0.error) = (effect, command.value("--error"))
         }
         options.selector = try self.selector(command)
-        options.selector.region = try command.single("--region")
-        options.selector.table = try command.single("--table")
+        options.selector.region = try command.singleValue("--region")
+        options.selector.table = try command.singleValue("--table")
         options.latencyUs = try command.duration("--latency").map { $0 / 1_000 }
         return options
     }
@@ -159,7 +159,7 @@ public enum FaultCommand {
             selector.operations = lists.flatMap { $0.split(separator: ",") }.map(String.init)
         }
         (selector.index, selector.key) = (
-            try command.single("--index"), try command.single("--key")
+            try command.singleValue("--index"), try command.singleValue("--key")
         )
         (selector.nth, selector.times) = (
             try command.number("--nth"), try command.number("--times")
@@ -192,7 +192,7 @@ public enum FaultCommand {
 
 extension ParsedCommand {
     /// The value of an option that a user might expect to be repeatable, but is not.
-    fileprivate func single(_ option: String) throws(ClusterError) -> String? {
+    fileprivate func singleValue(_ option: String) throws(ClusterError) -> String? {
         guard self.values(option).count <= 1 else {
             throw ClusterError(
                 "\(option) can be given only once",

@@ -6,11 +6,11 @@ import UserText
 public struct FaultView {
     let style: TextStyle
     /// The options that select the cluster in suggested commands.
-    let choice: String
+    let clusterOption: String
 
-    public init(_ style: TextStyle, choice: String) {
+    public init(_ style: TextStyle, clusterOption: String) {
         self.style = style
-        self.choice = choice
+        self.clusterOption = clusterOption
     }
 
     public func injected(_ fault: FaultStatus) -> String {
@@ -21,7 +21,7 @@ public struct FaultView {
             text += "  took full effect after \(Self.duration(fault.startDelayMs))\n"
         }
         if fault.everyMs != nil {
-            let count = fault.count.map { ", " + Figures.count($0, "time") + " in all" }
+            let count = fault.count.map { ", " + DisplayFormat.count($0, "time") + " in all" }
             text += "  repeats every \(Self.duration(fault.everyMs))\(count ?? "")\n"
         } else if fault.kind == FaultSpec.Kind.restart.rawValue {
             return text
@@ -31,7 +31,7 @@ public struct FaultView {
                 + self.hits(of: fault)
         }
         guard fault.remainingMs != nil else {
-            return text + self.style.dim("  heal it: atoll heal \(id)\(self.choice)\n")
+            return text + self.style.dim("  heal it: atoll heal \(id)\(self.clusterOption)\n")
         }
         return text + "  heals automatically in \(Self.duration(fault.remainingMs))\n"
     }
@@ -85,7 +85,7 @@ public struct FaultView {
         guard !faults.isEmpty else { return "No active faults.\n" }
         var table = ReportTable(headings: ["id", "fault", "age", "heals in", "effect"])
         for fault in faults {
-            table.row([
+            table.addRow([
                 .plain(fault.id), .plain(fault.title),
                 .number(Self.duration(fault.ageMs)),
                 .number(Self.remaining(fault)), Self.effect(fault),
@@ -93,7 +93,7 @@ public struct FaultView {
         }
         return table.rendered(self.style) + faults.map(self.hits).joined()
             + self.style.dim(
-                "heal one: atoll heal ID\(self.choice); all: atoll heal --all\(self.choice)\n"
+                "heal one: atoll heal ID\(self.clusterOption); all: atoll heal --all\(self.clusterOption)\n"
             )
     }
 
@@ -113,11 +113,11 @@ public struct FaultView {
         )
         for hit in shown {
             let cells = [hit.region, hit.operation, hit.table ?? "", hit.key ?? "", hit.outcome]
-            table.row([.number("\(hit.number)")] + cells.map { .plain(Escape.terminal($0)) })
+            table.addRow([.number("\(hit.number)")] + cells.map { .plain(Escape.terminal($0)) })
         }
         text += shown.isEmpty ? "\n" : ":\n" + table.rendered(self.style)
         guard let reason = requests.skipReason else { return text }
-        let count = requests.skipped.map { Figures.count(Int(clamping: $0), "request") }
+        let count = requests.skipped.map { DisplayFormat.count(Int(clamping: $0), "request") }
         return text + "  skipped \(count ?? "requests"): \(Escape.terminal(reason, max: 200))\n"
     }
 
@@ -125,8 +125,8 @@ public struct FaultView {
         guard let hits = requests.hitCount, let matched = requests.matched else {
             return "hit an unknown number of requests (\(requests.unknown ?? "no counters"))"
         }
-        let total = Figures.count(Int(clamping: matched), "matching request")
-        return "hit \(Figures.grouped(hits)) of \(total)"
+        let total = DisplayFormat.count(Int(clamping: matched), "matching request")
+        return "hit \(DisplayFormat.grouped(hits)) of \(total)"
     }
 
     /// Summarizes the first measurement, or explains why there is none.
@@ -152,7 +152,7 @@ public struct FaultView {
         guard !measurements.isEmpty else { return "" }
         var table = ReportTable(indent: 2, headings: ["measured", "before", "after", ""])
         for measurement in measurements {
-            table.row([
+            table.addRow([
                 .plain(measurement.what),
                 .plain(measurement.before),
                 .plain(measurement.after), Self.verdict(measurement),
@@ -177,6 +177,6 @@ public struct FaultView {
     }
 
     private static func duration(_ milliseconds: UInt64?) -> String {
-        Figures.duration((milliseconds ?? 0) * 1_000_000)
+        DisplayFormat.duration((milliseconds ?? 0) * 1_000_000)
     }
 }

@@ -13,29 +13,29 @@ enum HealCommand {
             )
         }
         let client = try ControlClient(for: command)
-        let view = FaultView(console.style, choice: command.choice)
-        let isForPeople = !command.has("--json")
+        let view = FaultView(console.style, clusterOption: command.clusterOption)
+        let printsText = !command.has("--json")
         let request = HealRequest { $0.id = id }
         switch try client.attempt(SupervisorAPI.heal, request, timeoutMilliseconds: 180_000) {
         case .failure(let error):
             guard let report = try? error.details.decoded(as: HealReport.self) else {
                 throw ClusterError(error.message, hint: error.hint ?? "")
             }
-            if isForPeople { console.print(view.healed(report, isAll: id == nil)) }
-            if !isForPeople { console.print(error.details) }
+            if printsText { console.print(view.healed(report, isAll: id == nil)) }
+            if !printsText { console.print(error.details) }
             return ExitCode.failed
         case .success(var reply):
-            if isForPeople { console.print(view.healed(reply.value, isAll: id == nil)) }
+            if printsText { console.print(view.healed(reply.value, isAll: id == nil)) }
             var isRebuilt = true
             // After --all, the supervisor has already waited for the rebuild.
             if id != nil, let fault = reply.value.healed.first, fault.wipes {
-                let refill = RefillView(client: client, console: console, isShown: isForPeople)
+                let rebuild = RefillView(client: client, console: console, isShown: printsText)
                 var healed = JSONValue(encoding: fault)
-                (isRebuilt, healed["refill"]) = try refill.follow(fault)
+                (isRebuilt, healed["refill"]) = try rebuild.follow(fault)
                 reply.json["healed"] = [healed]
             }
-            if !isForPeople { console.print(reply.json) }
-            return isRebuilt ? ExitCode.done : ExitCode.failed
+            if !printsText { console.print(reply.json) }
+            return isRebuilt ? ExitCode.success : ExitCode.failed
         }
     }
 }

@@ -27,12 +27,12 @@ struct NemesisCommand {
         }
         let schedule = NemesisSchedule(seed: seed, length: length, nodes: nodes)
         console.print(schedule.experiment(topology: self.topology(of: client.cluster)))
-        guard !command.has("--dry-run") else { return ExitCode.done }
+        guard !command.has("--dry-run") else { return ExitCode.success }
         let nemesis = NemesisCommand(schedule: schedule, client: client, console: console)
-        return try Interrupt.whileCaught(also: [SIGTERM, SIGHUP]) { () throws(ClusterError) in
+        return try Interrupt.withHandler(also: [SIGTERM, SIGHUP]) { () throws(ClusterError) in
             let isComplete = try nemesis.injectAll()
-            return try nemesis.healAll(choice: command.choice) && isComplete
-                ? ExitCode.done : ExitCode.failed
+            return try nemesis.healAll(clusterOption: command.clusterOption) && isComplete
+                ? ExitCode.success : ExitCode.failed
         }
     }
 
@@ -43,7 +43,7 @@ struct NemesisCommand {
             return ClusterDirectory(path: cluster.directory).topologyFile
         }
         guard BuiltInFiles.contains(cluster.topology) else {
-            return Files.withoutLinks(cluster.topology)
+            return Files.resolvingSymlinks(cluster.topology)
         }
         let file = cluster.topology.dropFirst(BuiltInFiles.topologies.count + 1)
         return String(file.dropLast(".yaml".count))
@@ -53,15 +53,15 @@ struct NemesisCommand {
     private func injectAll() throws(ClusterError) -> Bool {
         let start = ContinuousClock.now
         func wait(untilMs time: UInt64) -> Bool {
-            while !Interrupt.hasCome, start.duration(to: .now) < .milliseconds(time) {
+            while !Interrupt.wasReceived, start.duration(to: .now) < .milliseconds(time) {
                 usleep(10_000)
             }
-            return !Interrupt.hasCome
+            return !Interrupt.wasReceived
         }
         var isComplete = true
         for step in self.schedule.steps {
             guard wait(untilMs: step.atMs) else { break }
-            self.report("\(Figures.duration(step.atMs * 1_000_000))  \(step.line)\n")
+            self.report("\(DisplayFormat.duration(step.atMs * 1_000_000))  \(step.line)\n")
             if let problem = try self.inject(step.line) {
                 self.console.error("skipped: \(problem)")
                 isComplete = false
@@ -83,13 +83,13 @@ struct NemesisCommand {
             return error.message
         } catch {
             // A signal can interrupt the wait for the response.
-            if Interrupt.hasCome { return nil }
+            if Interrupt.wasReceived { return nil }
             throw error
         }
     }
 
-    private func healAll(choice: String) throws(ClusterError) -> Bool {
-        let view = FaultView(self.console.errorStyle, choice: choice)
+    private func healAll(clusterOption: String) throws(ClusterError) -> Bool {
+        let view = FaultView(self.console.errorStyle, clusterOption: clusterOption)
         switch try self.client.attempt(SupervisorAPI.heal, timeoutMilliseconds: 180_000) {
         case .success(let reply):
             self.report(view.healed(reply.value, isAll: true))
@@ -103,5 +103,5 @@ struct NemesisCommand {
         }
     }
 
-    private func report(_ text: String) { self.console.printAside(text) }
+    private func report(_ text: String) { self.console.printToStandardError(text) }
 }

@@ -6,7 +6,7 @@ public import Primitives
 public struct NemesisSchedule: Equatable, Sendable {
     public struct Step: Equatable, Sendable {
         public var atMs: UInt64
-        /// The words after `atoll fault`, including `--for`.
+        /// The arguments of `atoll fault`, including `--for`.
         public var line: String
     }
 

@@ -37,25 +37,25 @@ struct RefillView {
         _ loop: EventLoop
     ) async throws(ClusterError) -> Outcome {
         let start = loop.now
-        var progress = RefillProgress(of: names, now: start)
+        var progress = RebuildProgressTracker(of: names, now: start)
         while true {
             let status = try self.client.call(SupervisorAPI.copies).value
             let now = loop.now
             let elapsed = now - start
-            switch progress.take(status, now: now) {
-            case .whole:
+            switch progress.update(status, now: now) {
+            case .complete:
                 self.show(
-                    "rebuilt \(progress.total), in \(Figures.duration(elapsed)) "
+                    "rebuilt \(progress.total), in \(DisplayFormat.duration(elapsed)) "
                         + self.console.style.green("✓")
                 )
                 return Outcome(whole: true, elapsedMs: elapsed / 1_000_000, nodes: progress.nodes)
-            case .stuck(let obstacles):
+            case .stuck(let blockers):
                 self.show(
                     self.console.style.red("rebuild incomplete: ") + progress.text
-                        + obstacles.map { "\n  " + $0 }.joined()
+                        + blockers.map { "\n  " + $0 }.joined()
                 )
                 return Outcome(whole: false, elapsedMs: elapsed / 1_000_000, nodes: progress.nodes)
-            case .underWay: self.show("rebuilding: " + progress.text, isLast: false)
+            case .inFlight: self.show("rebuilding: " + progress.text, isLast: false)
             }
             await loop.sleep(milliseconds: Self.intervalMilliseconds)
         }

@@ -19,7 +19,7 @@ extension SupervisorCommands {
                     style.yellow("may be incomplete: ") + Escape.terminal(reason, max: .max) + "\n"
             }
             guard !pending.changes.isEmpty else { return text }
-            return text + style.dim("deliver them: atoll deliver ID\(command.choice)\n")
+            return text + style.dim("deliver them: atoll deliver ID\(command.clusterOption)\n")
         }
     }
 
@@ -33,9 +33,9 @@ extension SupervisorCommands {
         let reply = try self.call(SupervisorAPI.deliver, request, timeoutMilliseconds: 180_000)
         let text =
             Self.table(of: reply.value.delivered, self.console.style)
-            + "delivered \(Figures.count(reply.value.count, "change"))\n"
+            + "delivered \(DisplayFormat.count(reply.value.count, "change"))\n"
         self.console.print(reply.json, for: command, or: text)
-        return ExitCode.done
+        return ExitCode.success
     }
 
     private static func table(of changes: [PendingChange], _ style: TextStyle) -> String {
@@ -43,11 +43,11 @@ extension SupervisorCommands {
         var table = ReportTable(
             headings: ["id", "source", "destination", "table", "key", "values"],
             // A shortened ID would be useless, so the other columns give way first.
-            conceding: [.shorten("values", to: 12), .shorten("key", to: 12), .drop("table")]
+            shrinking: [.shorten("values", to: 12), .shorten("key", to: 12), .drop("table")]
         )
         for change in changes {
             let names = [change.id, change.source, change.destination, change.table]
-            table.row(
+            table.addRow(
                 names.map { .plain($0) }
                     + [.plain(KeyText.key(change.key)), self.values(of: change)]
             )

@@ -8,15 +8,15 @@ public struct ComparisonView {
     private let report: Diff
     private let style: TextStyle
     /// The command's table and region arguments, for suggested commands: ` notes`.
-    private let asked: String
+    private let arguments: String
     /// The options that select the cluster in suggested commands.
-    private let choice: String
+    private let clusterOption: String
 
-    public init(_ report: Diff, style: TextStyle, asked: String = "", choice: String = "") {
+    public init(_ report: Diff, style: TextStyle, arguments: String = "", clusterOption: String = "") {
         self.report = report
         self.style = style
-        self.asked = asked
-        self.choice = choice
+        self.arguments = arguments
+        self.clusterOption = clusterOption
     }
 
     private var tables: [Diff.Table] { self.report.tables }
@@ -25,11 +25,11 @@ public struct ComparisonView {
         guard !self.tables.isEmpty else { return "there are no tables\n" }
         var grid = ReportTable(
             headings: ["table", "regions", "items", "partitions", "result"],
-            conceding: [.drop("partitions")]
+            shrinking: [.drop("partitions")]
         )
-        for table in self.tables { grid.row(Self.row(table)) }
+        for table in self.tables { grid.addRow(Self.row(table)) }
         return grid.rendered(self.style) + self.tables.map(self.differences).joined()
-            + self.notCompared + self.summary + StrandedView.text(self.report.stranded, self.style)
+            + self.notCompared + self.summary + UnreplicatedDataView.text(self.report.stranded, self.style)
     }
 
     /// Returns the item count of each region; a dash if a partition did not respond.
@@ -108,14 +108,14 @@ public struct ComparisonView {
     }
 
     private var summary: String {
-        let waited = Figures.duration(self.report.waitedMs * 1_000_000)
-        let moment = TimeText.moment(self.report.asOfNs)
+        let waited = DisplayFormat.duration(self.report.waitedMs * 1_000_000)
+        let time = TimeText.localTime(self.report.asOfNs)
         let missing = self.report.backlogChanges
         guard missing == 0 else {
-            let changes = Figures.count(Int(missing), "change")
-            let left = "\(changes) from before \(moment) \(missing == 1 ? "is" : "are")"
+            let changes = DisplayFormat.count(Int(missing), "change")
+            let left = "\(changes) from before \(time) \(missing == 1 ? "is" : "are")"
             return self.style.yellow("\(left) not yet replicated") + " (after \(waited)); "
-                + self.arrival + "\n" + self.underWay
+                + self.waitAdvice + "\n" + self.inFlightTable
         }
         guard self.report.result != .different else {
             return self.style.red("no pending change will resolve the differences")
@@ -124,20 +124,20 @@ public struct ComparisonView {
         guard self.tables.contains(where: { $0.regions.count > 1 }) else {
             return "nothing was compared: no table was found in two regions\n"
         }
-        return "all writes before \(moment) reached every region compared (after \(waited))"
+        return "all writes before \(time) reached every region compared (after \(waited))"
             + self.timing + "\n"
     }
 
     /// Advice for missing changes; waiting does not help if either end lacks a leader.
-    private var arrival: String {
-        let ways = self.report.missing
-        let ends = ways.flatMap { [$0.source, $0.destination] }
+    private var waitAdvice: String {
+        let links = self.report.missing
+        let ends = links.flatMap { [$0.source, $0.destination] }
         let silent = self.silentRegions.filter { ends.contains($0) }
         guard silent.isEmpty else {
             return "replication needs leaders in \(silent.joined(separator: ", ")): "
-                + "atoll heal --all\(self.choice)"
+                + "atoll heal --all\(self.clusterOption)"
         }
-        return "wait for them: atoll diff\(self.asked) --wait 30s\(self.choice)"
+        return "wait for them: atoll diff\(self.arguments) --wait 30s\(self.clusterOption)"
     }
 
     /// The regions in which some partition has no responding leader.
@@ -153,7 +153,7 @@ public struct ComparisonView {
         let regions = self.silentRegions
         guard !regions.isEmpty else { return "" }
         return "; \(regions.joined(separator: ", ")) may have the missing writes and will send "
-            + "them after recovery: atoll heal --all\(self.choice)"
+            + "them after recovery: atoll heal --all\(self.clusterOption)"
     }
 
     /// Explains why equal tables show different item counts.
@@ -164,24 +164,24 @@ public struct ComparisonView {
         return isMoving ? "; item counts differ because of later writes" : ""
     }
 
-    private static let waysMax = 10
+    private static let linksMax = 10
 
     /// The unreplicated changes, one row per partition and destination.
-    private var underWay: String {
-        let ways = self.report.missing
+    private var inFlightTable: String {
+        let links = self.report.missing
         var grid = ReportTable(
             indent: 2,
             headings: ["table", "partition", "from", "to", "changes"]
         )
-        for way in ways.prefix(Self.waysMax) {
-            grid.row([
-                .plain(way.table),
-                .number(way.partition?.description ?? "retired"),
-                .plain(way.source), .plain(way.destination),
-                .number(way.changes.description),
+        for link in links.prefix(Self.linksMax) {
+            grid.addRow([
+                .plain(link.table),
+                .number(link.partition?.description ?? "retired"),
+                .plain(link.source), .plain(link.destination),
+                .number(link.changes.description),
             ])
         }
-        let more = ways.count - Self.waysMax
+        let more = links.count - Self.linksMax
         return grid.rendered(self.style) + (more > 0 ? "  and \(more) more\n" : "")
     }
 
@@ -202,7 +202,7 @@ public struct ComparisonView {
         let shown = differences.prefix(Self.differencesMax)
         for difference in shown {
             let states = difference.regions.map(Self.state)
-            grid.row([.plain(KeyText.key(difference.key))] + states)
+            grid.addRow([.plain(KeyText.key(difference.key))] + states)
         }
         let found = table.differencesFound
         let more = found > shown.count ? "  and \(found - shown.count) more\n" : ""
@@ -210,11 +210,11 @@ public struct ComparisonView {
     }
 
     private static func state(_ state: Diff.Version) -> TableCell {
-        guard let stamp = state.stamp else { return .warning("absent") }
-        let parts = stamp.split(separator: ".", maxSplits: 1)
-        let moment = UInt64(parts[0]).map { TimeText.moment($0) } ?? "?"
+        guard let timestamp = state.stamp else { return .warning("absent") }
+        let parts = timestamp.split(separator: ".", maxSplits: 1)
+        let time = UInt64(parts[0]).map { TimeText.localTime($0) } ?? "?"
         let origin = parts.count > 1 ? " \(parts[1])" : ""
         return state.deleted
-            ? .warning("deleted \(moment)\(origin)") : .plain(moment + origin)
+            ? .warning("deleted \(time)\(origin)") : .plain(time + origin)
     }
 }

@@ -32,7 +32,7 @@ struct ConflictCauses {
                 if !unmatched.isEmpty {
                     self.notes.append(
                         "the recording has no acknowledged request for "
-                            + Figures.count(unmatched.count, "conflict")
+                            + DisplayFormat.count(unmatched.count, "conflict")
                     )
                 }
             } catch {
@@ -56,8 +56,8 @@ struct ConflictCauses {
         let key = (conflict.key.members ?? []).map { self.text(ofKey: $0.value) }
         var loss = Loss(table: conflict.table, key: key.joined(separator: "|"), kind)
         if conflict.hasBothItems { loss.attributes = conflict.differences.map(\.attribute) }
-        let stamp = HistoryStamp(UInt64(conflict.loser.time) ?? 0, conflict.loser.rank)
-        loss.conflict = (conflict.id, stamp)
+        let timestamp = HistoryTimestamp(UInt64(conflict.loser.time) ?? 0, conflict.loser.rank)
+        loss.conflict = (conflict.id, timestamp)
         return loss
     }
 
@@ -82,7 +82,7 @@ struct ConflictCauses {
         var former: HistoryReader?
         for part in parts {
             var reader = former.map(HistoryReader.init(continuing:)) ?? HistoryReader()
-            var cut = HistoryCut(at: now)
+            var cut = HistoryCutoff(at: now)
             do {
                 let bytes = try Files.read(part)
                 for start in stride(from: 0, to: bytes.count, by: 1 << 20) {

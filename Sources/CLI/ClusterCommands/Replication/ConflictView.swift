@@ -23,25 +23,25 @@ public struct ConflictView {
             let isSure = report.silent.isEmpty
             return "no write " + (name.map { "to \($0) " } ?? "")
                 + (isSure ? "has" : "is known to have")
-                + " lost to another region's write\n" + self.reservations(report)
+                + " lost to another region's write\n" + self.caveats(report)
         }
         var table = ReportTable(
             headings: ["id", "when", "table", "key", "won", "lost", "margin", ""],
-            conceding: [
+            shrinking: [
                 .shorten("won", to: 24), .shorten("lost", to: 24), .drop("margin"),
                 .shorten("won", to: 16), .shorten("lost", to: 16), .shorten("key", to: 12),
                 .drop("table"),
             ]
         )
         for conflict in conflicts {
-            table.row([
+            table.addRow([
                 .plain(conflict.id),
-                .plain(TimeText.moment(conflict.decidedAtNs)),
+                .plain(TimeText.localTime(conflict.decidedAtNs)),
                 .plain(conflict.table), .plain(KeyText.key(conflict.key)),
                 .plain(Self.side(of: conflict, won: true)),
                 .plain(Self.side(of: conflict, won: false)), .number(Self.margin(conflict)),
                 .warning(
-                    Self.wrongClock(conflict) ?? Self.tornTransaction(conflict)
+                    Self.clockSkewNote(conflict) ?? Self.tornTransaction(conflict)
                         ?? (conflict.hasEqualItems ? "equal items" : "")
                 ),
             ])
@@ -55,13 +55,13 @@ public struct ConflictView {
             text += self.style.dim("details: atoll conflicts \(id)\n")
         }
         text += "\n" + self.style.bold("By cause") + "\n"
-        text += CauseView.text(CauseView.json(causes.causes), max: 20, indent: 0, self.style)
+        text += LossCauseView.text(LossCauseView.json(causes.causes), max: 20, indent: 0, self.style)
         text += causes.notes.map { self.style.dim(Escape.terminal($0, max: 500)) + "\n" }.joined()
-        return text + self.reservations(report)
+        return text + self.caveats(report)
     }
 
     /// Explains why the list may be incomplete.
-    private func reservations(_ report: SupervisorAPI.Conflicts) -> String {
+    private func caveats(_ report: SupervisorAPI.Conflicts) -> String {
         var text = ""
         if report.forgotten {
             text += "older conflicts were discarded: each partition keeps its latest 16,384\n"
@@ -78,7 +78,7 @@ public struct ConflictView {
 
     // MARK: One conflict
 
-    func whole(_ conflict: Conflict) -> String {
+    func details(_ conflict: Conflict) -> String {
         let regions = conflict.decidedIn
         var text = self.style.bold(conflict.id)
         text += " \(conflict.table) \(KeyText.key(conflict.key))\n"
@@ -86,9 +86,9 @@ public struct ConflictView {
             conflict.relation == "concurrent"
             ? "  the writes were concurrent; the later timestamp won\n"
             : "  the losing write came later, but clock skew gave it the earlier timestamp\n"
-        text += "  resolved \(TimeText.moment(conflict.decidedAtNs)) in "
+        text += "  resolved \(TimeText.localTime(conflict.decidedAtNs)) in "
         text += regions.joined(separator: ", ") + ", margin \(Self.margin(conflict))\n"
-        for note in [Self.wrongClock(conflict), Self.tornTransaction(conflict)] {
+        for note in [Self.clockSkewNote(conflict), Self.tornTransaction(conflict)] {
             if let note { text += "  " + self.style.yellow(note) + "\n" }
         }
         return text + self.version("won", conflict.winner)
@@ -98,7 +98,7 @@ public struct ConflictView {
     private func version(_ title: String, _ side: NodeAPI.Conflict.Write) -> String {
         let time = side.time
         var text = "\n\(title): \(side.region), timestamp "
-        text += TimeText.moment(UInt64(time) ?? 0) + self.style.dim(" (\(time))") + "\n"
+        text += TimeText.localTime(UInt64(time) ?? 0) + self.style.dim(" (\(time))") + "\n"
         switch side.kind {
         case "delete": return text + "  a deletion\n"
         case "put":
@@ -145,7 +145,7 @@ public struct ConflictView {
     private static func margin(_ conflict: Conflict) -> String {
         let margin = conflict.marginNs
         guard margin > 0 else { return "tie" }
-        return margin < 1_000 ? "\(margin) ns" : Figures.duration(margin)
+        return margin < 1_000 ? "\(margin) ns" : DisplayFormat.duration(margin)
     }
 
     /// `1 of 2 writes of a transaction`: last-writer-wins kept the others.
@@ -159,11 +159,11 @@ public struct ConflictView {
     private static let nodesMax = 3
 
     /// Describes the clock skew, if any: `clock of eu-west-1 5.0 s ahead`.
-    public static func wrongClock(_ conflict: Conflict) -> String? {
+    public static func clockSkewNote(_ conflict: Conflict) -> String? {
         guard let clock = conflict.wrongClock else { return nil }
         let lead = clock.leadNs
         let least = clock.isLeast ? "≥ " : ""
-        let span = least + Figures.duration(UInt64(lead.magnitude))
+        let span = least + DisplayFormat.duration(UInt64(lead.magnitude))
         guard let region = clock.region else {
             return "timestamp \(span) ahead: clock skew on an unknown node"
         }

@@ -25,11 +25,11 @@ public struct LagView {
                 + self.style.dim("for the state of their replicas: atoll status\n")
         guard !entries.isEmpty else {
             guard strong.isEmpty else {
-                return unlagged + StrandedView.text(self.report.stranded, self.style)
+                return unlagged + UnreplicatedDataView.text(self.report.stranded, self.style)
             }
             guard silent.isEmpty else { return silent }
             guard !self.isOfIndexes else { return "no table has a global index\n" }
-            return Self.unlinked(self.report.stranded, self.style)
+            return Self.noGlobalTablesText(self.report.stranded, self.style)
         }
         let wanted = self.seconds ?? entries.map(\.window).max() ?? 0
         let nameHeading = self.isOfIndexes ? "table/index" : "table"
@@ -39,7 +39,7 @@ public struct LagView {
                 nameHeading, "from", "to", "window", "arrived", "p50", "p90", "p99", "max",
                 "send delay", "backlog", "bytes", "oldest",
             ] + (hosts.isEmpty ? [] : ["clocks"]),
-            conceding: [
+            shrinking: [
                 .drop("send delay"), .drop("p90"), .drop("bytes"), .drop("window"), .drop("max"),
                 .drop("p50"), .shorten(nameHeading, to: 10), .drop("arrived"),
             ]
@@ -50,7 +50,7 @@ public struct LagView {
             guard window == wanted || window == 0 else { continue }
             let offset = ClockOffset(entry.clockOffsetNs ?? nil, entry.clockErrorNs ?? nil)
             let clocks = hosts.isEmpty ? [] : [HostView.cell(offset)]
-            table.row(Self.row(entry, window: window) + clocks)
+            table.addRow(Self.row(entry, window: window) + clocks)
             if case .atLeast = Self.arrived(entry) {
                 note = self.style.dim(
                     "≥ arrived: samples from a stopped or unresponsive node are missing\n"
@@ -62,20 +62,20 @@ public struct LagView {
             note += "\n" + hosts
         }
         return table.rendered(self.style) + note + silent + unlagged
-            + StrandedView.text(self.report.stranded, self.style)
+            + UnreplicatedDataView.text(self.report.stranded, self.style)
     }
 
     /// Even without global tables, a failed region may have data that exists nowhere else.
-    public static func unlinked(_ stranded: [SupervisorAPI.Stranded], _ style: TextStyle) -> String
+    public static func noGlobalTablesText(_ stranded: [SupervisorAPI.Stranded], _ style: TextStyle) -> String
     {
         "no table replicates between regions\n"
             + style.dim(
                 "add a replica from a region that has the table: "
                     + ReplicaHint.command(to: "OTHER", from: "REGION", table: "TABLE") + "\n"
-            ) + StrandedView.text(stranded, style)
+            ) + UnreplicatedDataView.text(stranded, style)
     }
 
-    private static func arrived(_ entry: SupervisorAPI.LagEntry) -> Measured {
+    private static func arrived(_ entry: SupervisorAPI.LagEntry) -> BoundedMetric {
         guard let count = entry.count else { return .unknown }
         return entry.isWhole ? .exact(count) : .atLeast(count)
     }
@@ -91,54 +91,54 @@ public struct LagView {
             .number(Self.arrived(entry).text()),
         ] + lags + [
             changes == .exact(0) ? .number("0") : .warningNumber(changes.text()),
-            .number(entry.extra.bytes.text(Figures.bytes)),
+            .number(entry.extra.bytes.text(DisplayFormat.bytes)),
             .number(entry.extra.age.text(self.microseconds)),
         ]
     }
 
-    private static func microseconds(_ value: UInt64) -> String { Figures.duration(value * 1_000) }
+    private static func microseconds(_ value: UInt64) -> String { DisplayFormat.duration(value * 1_000) }
 }
 
 /// Renders the data that exists only in regions that cannot replicate it.
-public enum StrandedView {
+public enum UnreplicatedDataView {
     private static let namedMax = 8
 
     public static func text(_ stranded: [SupervisorAPI.Stranded], _ style: TextStyle) -> String {
-        stranded.map { self.changes($0, style) + self.ownTables($0, style) }.joined()
+        stranded.map { self.changes($0, style) + self.singleRegionTables($0, style) }.joined()
     }
 
     /// Describes a region's unreplicated changes to global tables.
     private static func changes(_ entry: SupervisorAPI.Stranded, _ style: TextStyle) -> String {
         let region = entry.region
-        let heard =
+        let lastSeen =
             entry.sourceHeardMs.map {
-                "last seen \(Figures.duration($0 * 1_000_000)) ago"
+                "last seen \(DisplayFormat.duration($0 * 1_000_000)) ago"
             } ?? "it has never responded"
         let changes = entry.extra.changes
-        guard let least = changes.least else {
+        guard let least = changes.lowerBound else {
             return style.yellow("the number of unreplicated changes in \(region) is unknown")
-                + "; \(heard)\n"
+                + "; \(lastSeen)\n"
         }
         guard least > 0 else {
             guard !entry.answers else { return "" }
             let rest =
                 entry.hasGlobalTables
                 ? "; its writes to global tables until then have replicated" : ""
-            return style.yellow("\(region) does not respond") + ", \(heard)\(rest)\n"
+            return style.yellow("\(region) does not respond") + ", \(lastSeen)\(rest)\n"
         }
         let noun = least == 1 ? "change exists" : "changes exist"
-        return style.red("\(changes.text()) \(noun) only in \(region)") + "; \(heard)\n"
+        return style.red("\(changes.text()) \(noun) only in \(region)") + "; \(lastSeen)\n"
     }
 
     /// Lists the tables that exist only in an unresponsive region.
-    private static func ownTables(_ entry: SupervisorAPI.Stranded, _ style: TextStyle) -> String {
+    private static func singleRegionTables(_ entry: SupervisorAPI.Stranded, _ style: TextStyle) -> String {
         let names = entry.ownTables
         guard !names.isEmpty else { return "" }
         let region = entry.region
         let count = entry.ownTableCount
         let shown = names.prefix(self.namedMax)
         let more = count > shown.count ? " and \(count - shown.count) more" : ""
-        let what = Figures.count(count, "table") + (count == 1 ? " exists" : " exist")
+        let what = DisplayFormat.count(count, "table") + (count == 1 ? " exists" : " exist")
         return style.red("\(what) only in \(region)")
             + ": \(shown.joined(separator: ", "))\(more)\n"
     }

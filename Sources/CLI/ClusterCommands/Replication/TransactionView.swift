@@ -15,17 +15,17 @@ public struct TransactionView {
 
     public var text: String {
         let tables = self.report.tables
-        let ways = self.report.ways
+        let links = self.report.ways
         var text =
             tables.isEmpty ? "no transactions recorded\n" : self.tables(tables) + self.explanation
         if let since = self.report.countedSinceNs {
             text += self.style.dim(
-                "counts reset when a node starts; latest start: \(TimeText.moment(since))\n"
+                "counts reset when a node starts; latest start: \(TimeText.localTime(since))\n"
             )
         }
         for held in self.report.held { text += self.line(held) }
-        if !ways.isEmpty {
-            text += "\n" + self.ways(ways)
+        if !links.isEmpty {
+            text += "\n" + self.linkTable(links)
             text += self.style.dim(
                 """
                 partial: how long a region had only some of a recent transaction's writes
@@ -49,12 +49,12 @@ public struct TransactionView {
     /// Describes items that stay locked until another partition reports their outcome.
     private func line(_ held: Report.Held) -> String {
         let items = held.items
-        let age = held.ageNs.map { ", for \(Figures.duration($0))" } ?? ""
+        let age = held.ageNs.map { ", for \(DisplayFormat.duration($0))" } ?? ""
         let what = "\(items) \(items == 1 ? "item" : "items")"
         let region = held.region
-        let place = "partition \(held.partition) of \(region)"
+        let location = "partition \(held.partition) of \(region)"
         let home = held.waitsFor
-        return self.style.yellow("locked: \(what) in \(place)")
+        return self.style.yellow("locked: \(what) in \(location)")
             + "\(age): partition \(home) has not reported the outcome of their transactions\n"
     }
 
@@ -72,11 +72,11 @@ public struct TransactionView {
     private func tables(_ tables: [NodeAPI.Transactions.Table]) -> String {
         var table = ReportTable(
             headings: ["table", "committed", "cancelled", "conflicts", "recovered"],
-            conceding: [.drop("recovered"), .drop("cancelled"), .shorten("table", to: 12)]
+            shrinking: [.drop("recovered"), .drop("cancelled"), .shorten("table", to: 12)]
         )
         for entry in tables {
             let recovered = entry.recovered
-            table.row([
+            table.addRow([
                 .plain(entry.table),
                 .number(entry.committed.description),
                 .number(entry.cancelled.description),
@@ -87,29 +87,29 @@ public struct TransactionView {
         return table.rendered(self.style)
     }
 
-    private func ways(_ ways: [Report.Way]) -> String {
+    private func linkTable(_ links: [Report.Way]) -> String {
         var table = ReportTable(
             headings: [
                 "from", "to", "measured", "partial p50", "p99", "max", "partial reads",
                 "still partial",
             ],
-            conceding: [.drop("p99"), .drop("measured"), .drop("still partial")]
+            shrinking: [.drop("p99"), .drop("measured"), .drop("still partial")]
         )
-        for way in ways {
-            let times = [way.p50Us, way.p99Us, way.maxUs].map { time in
-                TableCell.number(time.map { Figures.duration($0 * 1_000) } ?? "–")
+        for link in links {
+            let times = [link.p50Us, link.p99Us, link.maxUs].map { time in
+                TableCell.number(time.map { DisplayFormat.duration($0 * 1_000) } ?? "–")
             }
-            let (reads, hasMore, apart, untold) = (way.reads, way.moreReads, way.apart, way.untold)
-            table.row(
+            let (reads, hasMore, partial, unknown) = (link.reads, link.moreReads, link.apart, link.untold)
+            table.addRow(
                 [
-                    .plain(way.source), .plain(way.destination),
-                    .number(way.count.description),
+                    .plain(link.source), .plain(link.destination),
+                    .number(link.count.description),
                 ] + times + [
                     reads > 0 || hasMore
                         ? .warningNumber((hasMore ? "≥ " : "") + "\(reads)") : .number("0"),
-                    apart > 0
-                        ? .warningNumber("\(apart)")
-                        : .number(untold > 0 ? "\(untold) unknown" : "0"),
+                    partial > 0
+                        ? .warningNumber("\(partial)")
+                        : .number(unknown > 0 ? "\(unknown) unknown" : "0"),
                 ]
             )
         }

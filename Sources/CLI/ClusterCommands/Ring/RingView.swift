@@ -35,7 +35,7 @@ enum RingView {
             let counts = [node.replicas, node.leads].map {
                 TableCell.number($0.map(String.init) ?? "–")
             }
-            nodes.row(
+            nodes.addRow(
                 [
                     .plain(node.name), .plain(node.zone),
                     node.state == "up" ? .good(state) : .bad(state),
@@ -43,9 +43,9 @@ enum RingView {
                 ] + counts
             )
         }
-        let zones = Figures.count(Set(ring.nodes.map(\.zone)).count, "zone")
+        let zones = DisplayFormat.count(Set(ring.nodes.map(\.zone)).count, "zone")
         let text =
-            "\(style.bold(ring.region)): \(Figures.count(ring.nodes.count, "node")) in \(zones)\n"
+            "\(style.bold(ring.region)): \(DisplayFormat.count(ring.nodes.count, "node")) in \(zones)\n"
             + nodes.rendered(style)
         guard let tables = ring.tables else {
             return text + "\nNo node responds, so the partitions are unknown.\n"
@@ -65,7 +65,7 @@ enum RingView {
         )
         for region in location.regions {
             for partition in region.partitions {
-                rows.row(
+                rows.addRow(
                     [
                         .plain(region.region),
                         .number("\(partition.place) of \(region.partitionCount)"),
@@ -89,9 +89,9 @@ enum RingView {
         )
         for one in self.mostNotable(table.partitions, limit: limit) {
             let load =
-                Measured(exact: one.readUnits, least: one.readUnitsMin, most: one.readUnitsMax)
-                + Measured(exact: one.writeUnits, least: one.writeUnitsMin, most: one.writeUnitsMax)
-            rows.row(
+                BoundedMetric(exact: one.readUnits, lowerBound: one.readUnitsMin, upperBound: one.readUnitsMax)
+                + BoundedMetric(exact: one.writeUnits, lowerBound: one.writeUnitsMin, upperBound: one.writeUnitsMax)
+            rows.addRow(
                 [.number("\(one.place)")] + self.cells(one) + [
                     one.hotForNs == nil
                         ? .number(load.text()) : .warningNumber("hot " + load.text())
@@ -102,7 +102,7 @@ enum RingView {
             table.table + (table.index.map { ", index " + $0 } ?? ""),
             table.partitions.dropFirst(limit).count
         )
-        return "\n\(style.bold(name)): \(Figures.count(table.partitions.count, "partition"))\n"
+        return "\n\(style.bold(name)): \(DisplayFormat.count(table.partitions.count, "partition"))\n"
             + rows.rendered(style)
             + (rest > 0 ? "  and \(rest) more; add --table \(table.table)\n" : "")
     }

@@ -42,7 +42,7 @@ extension SupervisorCommands {
         request.table = self.command.value("--table")
         if self.command.has("--region") { request.regions = self.command.values("--region") }
         return try self.show(SupervisorAPI.startLoad, request) { status, _ in
-            Self.summary(of: status) + "Stop it: atoll load --stop\(self.command.choice)\n"
+            Self.summary(of: status) + "Stop it: atoll load --stop\(self.command.clusterOption)\n"
         }
     }
 
@@ -53,9 +53,9 @@ extension SupervisorCommands {
         )
         for region in status.regions {
             let counts = [region.reads, region.writes, region.failed, region.skipped].map {
-                TableCell.number(Figures.grouped($0))
+                TableCell.number(DisplayFormat.grouped($0))
             }
-            table.row([.plain(region.region)] + counts + [.bad(region.lastError ?? "")])
+            table.addRow([.plain(region.region)] + counts + [.bad(region.lastError ?? "")])
         }
         return self.summary(of: status) + (status.regions.isEmpty ? "" : table.rendered(style))
     }
@@ -67,7 +67,7 @@ extension SupervisorCommands {
         let hot = settings.hotPercent ?? 0
         return (status.isRunning ? "Sending" : "Stopped")
             + " \(settings.rate ?? 0) requests/s to \(settings.table ?? "") in "
-            + "\(Figures.count(status.regions.count, "region")): "
+            + "\(DisplayFormat.count(status.regions.count, "region")): "
             + "\(settings.readPercent ?? 0)% reads"
             + (hot > 0 ? ", \(hot)% on \(status.hotKey ?? "one key")\n" : "\n")
     }

@@ -8,7 +8,7 @@ public struct StatusView {
     private let style: TextStyle
     var hasPartitions = false
     /// The options that select the cluster in suggested commands.
-    var choice = ""
+    var clusterOption = ""
 
     public init(_ status: ClusterStatus, _ style: TextStyle) {
         self.status = status
@@ -23,7 +23,7 @@ public struct StatusView {
             .text()
         if !hosts.isEmpty { text += "\n" + hosts }
         for node in self.status.nodes {
-            if let end = Self.longEnd(of: node) {
+            if let end = Self.longExitReason(of: node) {
                 text +=
                     self.style.red("\(node.name) is not running: ") + end + "\n"
             }
@@ -34,19 +34,19 @@ public struct StatusView {
             text += self.style.red("no leader: ") + group.text + "\n"
             if let hint = group.hint { text += self.style.dim("  \(hint)\n") }
         }
-        text += ProgramView(self.status.programs).notice(self.style)
+        text += BinaryVersionView(self.status.programs).notice(self.style)
         text += self.status.change?.notice(self.style) ?? ""
         text += self.status.route.map { RouteView($0, self.style).summary } ?? ""
         text += TraceNotice.text(self.status, self.style)
-        text += LongRuleNotice.text(self.status, self.style)
-        text += StrandedView.text(self.status.stranded, self.style)
-        text += StreamTable.shortened(self.status.shortStreams, self.style)
+        text += LongTimeoutNotice.text(self.status, self.style)
+        text += UnreplicatedDataView.text(self.status.stranded, self.style)
+        text += StreamTable.earlyTrimNotice(self.status.shortStreams, self.style)
         if self.hasPartitions { text += "\n" + self.partitionTable }
         if !self.status.faults.isEmpty {
-            text += "\n" + FaultView(self.style, choice: self.choice).list(self.status.faults)
+            text += "\n" + FaultView(self.style, clusterOption: self.clusterOption).list(self.status.faults)
         }
         for event in self.status.events.suffix(5) {
-            let ago = Figures.duration(event.agoMs * 1_000_000)
+            let ago = DisplayFormat.duration(event.agoMs * 1_000_000)
             let line = event.text.split(separator: "\n").first ?? ""
             text += self.style.dim("\(ago) ago: ") + line + "\n"
         }
@@ -59,7 +59,7 @@ public struct StatusView {
         let name = self.style.bold(self.status.cluster)
         let phase = self.status.phase
         let isReady = phase == "ready"
-        let uptime = Figures.duration(self.status.uptimeMs * 1_000_000)
+        let uptime = DisplayFormat.duration(self.status.uptimeMs * 1_000_000)
         let state =
             "\(name): \(isReady ? phase : self.style.yellow(phase)), up \(uptime), "
             + "\(ready) of \(nodes.count) nodes ready,"
@@ -78,7 +78,7 @@ public struct StatusView {
             let effect =
                 outage == "never answers"
                 ? "is silent" : outage.replacing("answers ", with: "returns error ")
-            let isPartial = outage == OutageWords.failsSome
+            let isPartial = outage == DegradedEndpointText.failsSome
             return self.style.red(isPartial ? "errors for clients: " : "down for clients: ")
                 + "\(region.name), whose endpoint \(effect)\n"
         }.joined()
@@ -92,13 +92,13 @@ public struct StatusView {
         let scheme = self.status.scheme ?? "http"
         var text = state == "ready" ? "\(scheme)://127.0.0.1:\(port)" : self.style.red(state)
         guard let end = gateway.lastEnd else { return text }
-        let ago = Figures.duration(end.agoMs * 1_000_000)
+        let ago = DisplayFormat.duration(end.agoMs * 1_000_000)
         let restarts = gateway.restarts
         text +=
             " (restarted \(restarts) \(restarts == 1 ? "time" : "times"); last exit \(ago) ago: "
         text += end.how
         if let next = gateway.nextStartMs {
-            text += "; next start in \(Figures.duration(next * 1_000_000))"
+            text += "; next start in \(DisplayFormat.duration(next * 1_000_000))"
         }
         return text + ")"
     }
@@ -109,7 +109,7 @@ public struct StatusView {
                 "region", "node", "state", "pid", "port", "leads", "groups", "ring", "memory",
                 "clock", "disk", "up",
             ],
-            conceding: [
+            shrinking: [
                 .drop("ring"), .drop("groups"), .drop("memory"), .drop("leads"), .drop("port"),
                 .drop("pid"), .drop("up"),
             ]
@@ -117,15 +117,15 @@ public struct StatusView {
         for region in self.status.regions {
             for (index, node) in region.nodes.enumerated() {
                 let report = node.report
-                table.row([
+                table.addRow([
                     .plain(index == 0 ? region.name : ""),
                     .plain(node.name), Self.state(node),
                     .count(node.pid), .count(node.port),
                     .count(report?.groups.leading), .count(report?.groups.total),
-                    .number(Self.share(of: node)),
-                    .number(report.map { Figures.bytes($0.residentBytes) } ?? "–"),
+                    .number(Self.ringShare(of: node)),
+                    .number(report.map { DisplayFormat.bytes($0.residentBytes) } ?? "–"),
                     Self.clock(report?.clock.offsetNs ?? 0), Self.disk(node),
-                    .number(report.map { Figures.duration($0.uptimeMs * 1_000_000) } ?? "–"),
+                    .number(report.map { DisplayFormat.duration($0.uptimeMs * 1_000_000) } ?? "–"),
                 ])
             }
         }
@@ -133,7 +133,7 @@ public struct StatusView {
     }
 
     private static func clock(_ offset: Int64) -> TableCell {
-        offset == 0 ? .number("–") : .warningNumber(Figures.signedDuration(offset))
+        offset == 0 ? .number("–") : .warningNumber(DisplayFormat.signedDuration(offset))
     }
 
     /// For an unresponsive node, only a wipe of its disk is known.
@@ -160,7 +160,7 @@ public struct StatusView {
         case "disk full", "disk fails": return .bad(state)
         case "dead":
             return .bad(
-                self.longEnd(of: node) == nil
+                self.longExitReason(of: node) == nil
                     ? "dead: \(node.lastExit ?? "?")" : "dead: see below"
             )
         default: return .warning(state)
@@ -168,12 +168,12 @@ public struct StatusView {
     }
 
     /// Returns a dead node's exit reason if it is too long for a table cell.
-    private static func longEnd(of node: ClusterStatus.Node) -> String? {
+    private static func longExitReason(of node: ClusterStatus.Node) -> String? {
         node.lastExit.flatMap { node.state == "dead" && $0.count > 30 ? $0 : nil }
     }
 
     /// Returns a node's share of its region's hash ring: `33.1 %`.
-    private static func share(of node: ClusterStatus.Node) -> String {
+    private static func ringShare(of node: ClusterStatus.Node) -> String {
         guard let share = node.report?.ring.first(where: { $0.node == node.name })?.share else {
             return "–"
         }
@@ -184,7 +184,7 @@ public struct StatusView {
     private var tableTable: String {
         var table = ReportTable(
             headings: ["table", "region", "status", "partitions led", "items", "bytes", "leaders"],
-            conceding: [.shorten("leaders", to: 12), .drop("leaders"), .drop("bytes")]
+            shrinking: [.shorten("leaders", to: 12), .drop("leaders"), .drop("bytes")]
         )
         let all = self.status.regions.map { ($0.name, TableReport.all(in: $0), $0.tables) }
         let names = Set(all.flatMap { $0.1.map(\.name) + $0.2 }).sorted()
@@ -194,16 +194,16 @@ public struct StatusView {
                     // For an unresponsive region, only its last reported tables are known.
                     if tables.isEmpty, last.contains(name) {
                         let unknown = [TableCell](repeating: .number("–"), count: 3)
-                        table.row(
+                        table.addRow(
                             [.plain(name), .plain(region), .warning("unknown")] + unknown
                                 + [.plain("")]
                         )
                     }
                     continue
                 }
-                table.row([
-                    .plain(name), .plain(region), report.standing, report.ledText,
-                    .number(report.items.text()), .number(report.bytes.text(Figures.bytes)),
+                table.addRow([
+                    .plain(name), .plain(region), report.statusCell, report.ledText,
+                    .number(report.items.text()), .number(report.bytes.text(DisplayFormat.bytes)),
                     .dim(report.leaders.joined(separator: " ")),
                 ])
             }
@@ -219,18 +219,18 @@ public struct StatusView {
                 "table", "region", "partition", "leader", "term", "commit", "applied", "items",
                 "bytes",
             ],
-            conceding: [.drop("commit"), .drop("applied"), .drop("term"), .drop("bytes")]
+            shrinking: [.drop("commit"), .drop("applied"), .drop("term"), .drop("bytes")]
         )
         for region in self.status.regions {
             for report in TableReport.all(in: region) {
                 for partition in report.partitions {
-                    let lead = partition.lead
-                    table.row([
-                        .plain(report.name), .plain(region.name), .count(partition.place),
+                    let lead = partition.leaderReport
+                    table.addRow([
+                        .plain(report.name), .plain(region.name), .count(partition.position),
                         lead.map { .plain($0.leader ?? "–") } ?? .bad("none"),
                         .count(lead?.term), .count(lead?.commit), .count(lead?.applied),
                         .count(lead?.items),
-                        .number(lead.map { Figures.bytes(UInt64(clamping: $0.bytes)) } ?? "–"),
+                        .number(lead.map { DisplayFormat.bytes(UInt64(clamping: $0.bytes)) } ?? "–"),
                     ])
                 }
             }

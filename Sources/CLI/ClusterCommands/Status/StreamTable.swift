@@ -22,31 +22,31 @@ public struct StreamTable {
                 "table", "region", "stream", "view", "status", "open shards", "kept since", "bytes",
                 "max bytes", "limited by",
             ],
-            conceding: [
+            shrinking: [
                 .drop("view"), .drop("max bytes"), .drop("stream"), .shorten("table", to: 10),
             ]
         )
-        for stream in streams { table.row(Self.row(stream)) }
+        for stream in streams { table.addRow(Self.row(stream)) }
         return table.rendered(self.style) + silent
     }
 
     private static func row(_ stream: SupervisorAPI.Stream) -> [TableCell] {
         // A leaderless partition's counts are unknown, so the sums are lower bounds.
-        let isWhole = stream.status != nil
-        let least = isWhole ? "" : "≥ "
+        let isComplete = stream.status != nil
+        let least = isComplete ? "" : "≥ "
         let status = stream.status ?? "?"
         let isDeleted = stream.deleted
         return [
             .plain(stream.table), .plain(stream.region),
             .plain(stream.stream), .plain(stream.view),
-            isWhole ? .plain(status + (isDeleted ? ", table deleted" : "")) : .warning(status),
+            isComplete ? .plain(status + (isDeleted ? ", table deleted" : "")) : .warning(status),
             .number(least + stream.openShards.description),
-            .plain(stream.keptSinceNs.map { TimeText.moment($0) } ?? "–"),
-            .number(least + Figures.bytes(stream.bytes)),
+            .plain(stream.keptSinceNs.map { TimeText.localTime($0) } ?? "–"),
+            .number(least + DisplayFormat.bytes(stream.bytes)),
             // A disabled stream releases its unused space to other streams.
             .number(
                 status == "DISABLED"
-                    ? "–" : least + Figures.bytes(stream.bytesMax)
+                    ? "–" : least + DisplayFormat.bytes(stream.bytesMax)
             ),
             stream.limit == "size"
                 ? .warning("size") : .plain(stream.limit ?? "?"),
@@ -54,10 +54,10 @@ public struct StreamTable {
     }
 
     /// Returns the line for `atoll status` about streams that are trimmed early.
-    static func shortened(_ streams: [SupervisorAPI.Stream], _ style: TextStyle) -> String {
+    static func earlyTrimNotice(_ streams: [SupervisorAPI.Stream], _ style: TextStyle) -> String {
         guard !streams.isEmpty else { return "" }
         let names = streams.map { stream in
-            let since = stream.keptSinceNs.map { " since \(TimeText.moment($0))" } ?? ""
+            let since = stream.keptSinceNs.map { " since \(TimeText.localTime($0))" } ?? ""
             return "\(stream.table) in \(stream.region)\(since)"
         }
         return style.yellow("stream-limit is trimming records before stream-retention expires")

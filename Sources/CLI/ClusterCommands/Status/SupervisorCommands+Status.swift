@@ -7,7 +7,7 @@ extension SupervisorCommands {
         try self.show(SupervisorAPI.status) { status, style in
             var view = StatusView(status, style)
             view.hasPartitions = self.command.has("--partitions")
-            view.choice = self.command.choice
+            view.clusterOption = self.command.clusterOption
             return view.text
         }
     }
@@ -24,6 +24,6 @@ extension SupervisorCommands {
         let reply = try self.client.call(SupervisorAPI.switchRoute, request)
         let text = RouteView(reply.value, self.console.style).text
         self.console.print(reply.json, for: self.command, or: text)
-        return ExitCode.done
+        return ExitCode.success
     }
 }

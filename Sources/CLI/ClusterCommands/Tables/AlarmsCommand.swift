@@ -24,16 +24,16 @@ struct AlarmsCommand {
         let text =
             "notifications for \(action) \(address.map { "go to \($0)" } ?? "have no route")\n"
         self.console.print(json, for: self.command, or: text)
-        return ExitCode.done
+        return ExitCode.success
     }
 
-    static func text(_ list: AlarmList, _ style: TextStyle, choice: String) -> String {
+    static func text(_ list: AlarmList, _ style: TextStyle, clusterOption: String) -> String {
         let alarms = list.alarms
         var table = ReportTable(
             headings: ["region", "alarm", "state", "for", "latest", "condition", "missing data"],
-            conceding: [.drop("for"), .drop("missing data"), .shorten("condition", to: 20)]
+            shrinking: [.drop("for"), .drop("missing data"), .shorten("condition", to: 20)]
         )
-        for alarm in alarms { table.row(self.row(alarm, now: list.now)) }
+        for alarm in alarms { table.addRow(self.row(alarm, now: list.now)) }
         var text =
             alarms.isEmpty
             ? "No alarms. Create one as on AWS: aws cloudwatch put-metric-alarm\n"
@@ -46,7 +46,7 @@ struct AlarmsCommand {
             let name = Escape.terminal(action, max: .max)
             text +=
                 style.yellow("notifications for \(name) have no route") + "\n  atoll alarm route "
-                + "\(Escape.shell(action)) \(LocalAddress.form)\(choice)\n"
+                + "\(Escape.shell(action)) \(LocalAddress.form)\(clusterOption)\n"
         }
         return text
     }
@@ -74,7 +74,7 @@ struct AlarmsCommand {
         return [
             .plain(text("Region") ?? ""), .plain(text("AlarmName") ?? ""),
             state == "OK" ? .good(state) : state == "ALARM" ? .bad(state) : .warning(state),
-            .number(Figures.duration(UInt64(age) * 1_000_000_000)),
+            .number(DisplayFormat.duration(UInt64(age) * 1_000_000_000)),
             .number(rule != nil ? "–" : self.number(alarm["Latest"])), .plain(rule ?? condition),
             .plain(rule != nil ? "–" : text("WithoutData") ?? ""),
         ]
@@ -90,7 +90,7 @@ struct AlarmsCommand {
 extension SupervisorCommands {
     func alarms() throws(ClusterError) -> Int32 {
         try self.show(SupervisorAPI.alarms) {
-            AlarmsCommand.text($0, $1, choice: self.command.choice)
+            AlarmsCommand.text($0, $1, clusterOption: self.command.clusterOption)
         }
     }
 }

@@ -8,23 +8,23 @@ public struct CacheView {
 
     private let reports: [Cluster]
     private let style: TextStyle
-    private let choice: String
+    private let clusterOption: String
 
     private static let staleShownMax = 10
 
-    public init(_ use: SupervisorAPI.DaxUse, _ style: TextStyle, choice: String = "") {
+    public init(_ use: SupervisorAPI.DaxUse, _ style: TextStyle, clusterOption: String = "") {
         self.reports = use.clusters
         self.style = style
-        self.choice = choice
+        self.clusterOption = clusterOption
     }
 
     public var text: String {
         guard !self.reports.isEmpty else {
-            return "there is no DAX cluster\n  \(CacheReport.wayToOne)\n  To estimate what a "
-                + "cache would save: atoll cost\(self.choice)\n"
+            return "there is no DAX cluster\n  \(CacheReport.setupHint)\n  To estimate what a "
+                + "cache would save: atoll cost\(self.clusterOption)\n"
         }
         let parts = self.reports.flatMap { report in
-            [self.head(report) + self.nodes(report), self.tables(report), self.ages(report)]
+            [self.heading(report) + self.nodes(report), self.tables(report), self.ages(report)]
                 + [self.stale(report)]
         }
         let note =
@@ -33,14 +33,14 @@ public struct CacheView {
             .joined(separator: "\n")
     }
 
-    private func head(_ report: Cluster) -> String {
+    private func heading(_ report: Cluster) -> String {
         let (item, page) = (report.itemLifetimeNs, report.pageLifetimeNs)
-        let items = item == 0 ? "until they are evicted" : "for " + Self.span(item)
-        let pages = page == 0 ? "not at all" : "for " + Self.span(page)
+        let items = item == 0 ? "until they are evicted" : "for " + Self.durationText(item)
+        let pages = page == 0 ? "not at all" : "for " + Self.durationText(page)
         return "\(self.style.bold("\(report.name) in \(report.region)")): "
             + "\(report.url), SDK endpoint "
             + "\(report.endpoint)\n  items are cached \(items), queries "
-            + "\(pages); \(Figures.bytes(report.bytesMax)) per node\n\n"
+            + "\(pages); \(DisplayFormat.bytes(report.bytesMax)) per node\n\n"
     }
 
     private func nodes(_ report: Cluster) -> String {
@@ -50,30 +50,30 @@ public struct CacheView {
                 "node", "port", "role", "uptime", "hits", "misses", "items", "queries",
                 "memory", "evicted", "expired",
             ],
-            conceding: [.drop("port"), .drop("expired"), .drop("queries"), .drop("misses")]
+            shrinking: [.drop("port"), .drop("expired"), .drop("queries"), .drop("misses")]
         )
         for node in report.nodes {
             let head: [TableCell] = [.plain(node.name), .number("\(node.port)")]
             guard let status = node.status else {
-                table.row(head + [.bad(node.role)] + Array(repeating: .number("?"), count: 8))
+                table.addRow(head + [.bad(node.role)] + Array(repeating: .number("?"), count: 8))
                 continue
             }
-            let figures = [
-                Self.span(status.uptimeNs), "\(node.counts.hits)",
+            let metrics = [
+                Self.durationText(status.uptimeNs), "\(node.counts.hits)",
                 "\(node.counts.misses)", "\(node.items ?? 0)",
-                "\(status.pages)", Figures.bytes(UInt64(clamping: status.bytes)),
+                "\(status.pages)", DisplayFormat.bytes(UInt64(clamping: status.bytes)),
                 "\(status.evicted)", "\(status.expired)",
             ]
             let role: TableCell = node.role == "primary" ? .good(node.role) : .plain(node.role)
-            table.row(head + [role] + figures.map { .number($0) })
+            table.addRow(head + [role] + metrics.map { .number($0) })
         }
         return table.rendered(self.style)
     }
 
     private func tables(_ report: Cluster) -> String {
         guard let totals = report.extra.totals else { return "" }
-        let mute = report.nodes.filter { $0.status == nil }.map(\.name).joined(separator: ", ")
-        let gap = mute.isEmpty ? "" : self.style.yellow("  counters are missing for \(mute)") + "\n"
+        let unresponsive = report.nodes.filter { $0.status == nil }.map(\.name).joined(separator: ", ")
+        let gap = unresponsive.isEmpty ? "" : self.style.yellow("  counters are missing for \(unresponsive)") + "\n"
         guard !totals.tables.isEmpty else { return "  no requests counted\n" + gap }
         var table = ReportTable(
             indent: 2,
@@ -81,15 +81,15 @@ public struct CacheView {
                 "table", "hit rate", "item hits", "misses", "query hits", "misses", "bypassed",
                 "writes", "RCU saved",
             ],
-            conceding: [.drop("bypassed"), .drop("writes"), .shorten("table", to: 12)]
+            shrinking: [.drop("bypassed"), .drop("writes"), .shorten("table", to: 12)]
         )
         for row in totals.tables {
             let counts = [
                 row.itemHits, row.itemMisses, row.pageHits, row.pageMisses, row.passed, row.writes,
             ].map(\.description)
-            let rate = Figures.hitRate(row.hits, row.misses) ?? "–"
-            let figures = [rate] + counts + [CapacityView.text(row.savedReadUnits)]
-            table.row([.plain(row.name ?? "")] + figures.map { .number($0) })
+            let rate = DisplayFormat.hitRate(row.hits, row.misses) ?? "–"
+            let metrics = [rate] + counts + [CapacityView.text(row.savedReadUnits)]
+            table.addRow([.plain(row.name ?? "")] + metrics.map { .number($0) })
         }
         return table.rendered(self.style) + gap
     }
@@ -100,10 +100,10 @@ public struct CacheView {
             (title: "in cache", counts: ages.held), (title: "when served", counts: ages.served),
         ]
         guard rows.contains(where: { $0.counts.contains { $0 > 0 } }) else { return "" }
-        let bounds = ages.boundsNs.map(Self.span)
+        let bounds = ages.boundsNs.map(Self.durationText)
         var table = ReportTable(indent: 2, headings: ["age up to"] + bounds + ["more"])
         for (title, counts) in rows {
-            table.row([.plain(title)] + counts.map { .number($0 == 0 ? "–" : "\($0)") })
+            table.addRow([.plain(title)] + counts.map { .number($0 == 0 ? "–" : "\($0)") })
         }
         return table.rendered(self.style)
     }
@@ -123,22 +123,22 @@ public struct CacheView {
         var table = ReportTable(
             indent: 2,
             headings: ["table", "key", "cached value", "table value", "written in", "expires in"],
-            conceding: [.shorten("key", to: 12), .drop("written in")]
+            shrinking: [.shorten("key", to: 12), .drop("written in")]
         )
         for entry in sample.entries.prefix(Self.staleShownMax) {
             let texts = [
                 entry.table, entry.key, entry.cached, entry.stored, entry.writtenIn ?? "–",
             ].map(TableCell.plain)
-            table.row(texts + [.warningNumber(entry.leftNs.map(Self.span) ?? "never")])
+            table.addRow(texts + [.warningNumber(entry.leftNs.map(Self.durationText) ?? "never")])
         }
         let more = count > Self.staleShownMax ? "--json lists all. " : ""
-        let flush = "atoll dax flush --region \(report.region)\(self.choice)"
+        let flush = "atoll dax flush --region \(report.region)\(self.clusterOption)"
         return self.style.yellow(text) + "\n" + table.rendered(self.style)
             + self.style.dim("  \(more)To flush the cache: \(flush)") + "\n"
     }
 
     /// Formats a duration as a topology file does: `10ms`, `42s`, `4m 58s`, `1h`.
-    private static func span(_ nanoseconds: UInt64) -> String {
+    private static func durationText(_ nanoseconds: UInt64) -> String {
         let seconds = nanoseconds / 1_000_000_000
         guard seconds > 0 else { return "\(nanoseconds / 1_000_000)ms" }
         let parts = [(seconds / 3_600, "h"), (seconds / 60 % 60, "m"), (seconds % 60, "s")]

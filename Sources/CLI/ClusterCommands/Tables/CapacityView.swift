@@ -20,8 +20,8 @@ struct CapacityView {
     var text: String {
         let all = self.report.tables
         let shown = all.count <= 10 || self.isOfOneTable ? all : all.filter(Self.isUsed)
-        let details = shown.filter { self.isOfOneTable ? Self.isUsed($0) : Self.refused($0) > 0 }
-        var notes = self.doubts.map(self.style.yellow)
+        let details = shown.filter { self.isOfOneTable ? Self.isUsed($0) : Self.throttledCount($0) > 0 }
+        var notes = self.caveats.map(self.style.yellow)
         if shown.count < all.count {
             notes.append("\(all.count - shown.count) tables and indexes consumed no capacity")
         }
@@ -47,14 +47,14 @@ struct CapacityView {
         let (since, now) = (self.report.sinceNs, self.report.nowNs)
         return self.style.bold("capacity \(capacity)") + ": \(meaning)\n"
             + self.style.dim(
-                "in the \(Figures.duration(now - min(now, since))) since "
-                    + TimeText.moment(since).prefix { $0 != "." }
+                "in the \(DisplayFormat.duration(now - min(now, since))) since "
+                    + TimeText.localTime(since).prefix { $0 != "." }
             ) + "\n"
     }
 
-    private var doubts: [String] {
+    private var caveats: [String] {
         let report = self.report
-        let told = [
+        let gaps = [
             (report.silentRegions, "no node responds in ", ": usage there is unknown"),
             (report.silentNodes, "not counted (unreachable, or running an older version): ", ""),
             (
@@ -62,14 +62,14 @@ struct CapacityView {
                 "up to a second of usage may be missing from nodes that exited: ", ""
             ),
         ]
-        return told.filter { !$0.0.isEmpty }.map { $1 + NameList.text($0, max: 6) + $2 }
+        return gaps.filter { !$0.0.isEmpty }.map { $1 + NameList.text($0, max: 6) + $2 }
     }
 
     private func overview(_ tables: [Capacity.Table]) -> String {
         guard !tables.isEmpty else { return "" }
         var grid = ReportTable(
             headings: ["table", "region", "mode", "", "units", "peak/s", "limit/s", "throttled"],
-            conceding: [.drop("mode"), .shorten("table", to: 16)]
+            shrinking: [.drop("mode"), .shorten("table", to: 16)]
         )
         for table in tables {
             let region = table.region
@@ -80,10 +80,10 @@ struct CapacityView {
                 PartitionView.name(table.table, index: table.index), region, mode ?? "deleted",
             ]
             let isKnown = !self.report.silentRegions.contains(region)
-            for (use, figures) in table.uses {
-                grid.row(
+            for (use, metrics) in table.uses {
+                grid.addRow(
                     names.map { .plain(use == "reads" ? $0 : "") } + [.plain(use)]
-                        + Self.figures(figures, isKnown: isKnown)
+                        + Self.metricCells(metrics, isKnown: isKnown)
                 )
             }
         }
@@ -91,7 +91,7 @@ struct CapacityView {
     }
 
     /// An unresponsive region's last reported values are shown as lower bounds.
-    private static func figures(_ use: Capacity.Use, isKnown: Bool) -> [TableCell] {
+    private static func metricCells(_ use: Capacity.Use, isKnown: Bool) -> [TableCell] {
         let least = isKnown ? "" : "≥ "
         let (peak, refused) = (least + Self.text(use.peakPerSecond), least + "\(use.refused)")
         let limit = use.limitPerSecond.map { (use.limitMayHaveGrown ? "≥ " : "") + Self.text($0) }
@@ -120,8 +120,8 @@ struct CapacityView {
             }
         }
         let grids = [
-            self.partitions(table), self.keys("key", table, table.hottestKeys, table.refusedKeys),
-            self.keys("item", table, table.hottestItems, table.refusedItems),
+            self.partitions(table), self.hotKeyTable("key", of: table, used: table.hottestKeys, throttled: table.refusedKeys),
+            self.hotKeyTable("item", of: table, used: table.hottestItems, throttled: table.refusedItems),
         ]
         return self.style.bold(PartitionView.name(table.table, index: table.index))
             + " in \(table.region)\n" + lines.map { "  \($0)\n" }.joined() + grids.joined()
@@ -139,7 +139,7 @@ struct CapacityView {
             headings: ["partition", "read units", "write units", "throttled"]
         )
         for part in all.prefix(Self.partitionsMax) {
-            grid.row([
+            grid.addRow([
                 .number("\(part.partition)"), .number(Self.text(part.readUnits)),
                 .number(Self.text(part.writeUnits)), .number("\(load(part).refused)"),
             ])
@@ -155,16 +155,16 @@ struct CapacityView {
     }
 
     /// Shows only keys that have at least 1% of the total, and a weight above their error.
-    private func keys(
+    private func hotKeyTable(
         _ heading: String,
-        _ table: Capacity.Table,
-        _ used: [Capacity.Key],
-        _ refused: [Capacity.Key]
+        of table: Capacity.Table,
+        used: [Capacity.Key],
+        throttled refused: [Capacity.Key]
     ) -> String {
         let units = table.reads.units + 3 * table.writes.units
         var names: [String] = []
-        for (keys, whole) in [(refused, Double(Self.refused(table))), (used, units)] {
-            for key in keys where key.weight >= max(key.error, whole / 100) {
+        for (keys, total) in [(refused, Double(Self.throttledCount(table))), (used, units)] {
+            for key in keys where key.weight >= max(key.error, total / 100) {
                 if !names.contains(key.key) { names.append(key.key) }
             }
         }
@@ -172,18 +172,18 @@ struct CapacityView {
         var grid = ReportTable(
             indent: 2,
             headings: [heading, "partition", "read units", "write units", "throttled"],
-            conceding: [.shorten(heading, to: 16)]
+            shrinking: [.shorten(heading, to: 16)]
         )
-        func figure(_ key: Capacity.Key?, _ value: (Capacity.Key) -> Double) -> TableCell {
+        func metricCell(_ key: Capacity.Key?, _ value: (Capacity.Key) -> Double) -> TableCell {
             .number(key.map { ($0.error == 0 ? "" : "≥ ") + Self.text(value($0)) } ?? "–")
         }
         for name in names.prefix(Self.keysMax) {
-            let (use, refusals) = (used.first { $0.key == name }, refused.first { $0.key == name })
-            grid.row([
+            let (use, throttles) = (used.first { $0.key == name }, refused.first { $0.key == name })
+            grid.addRow([
                 .plain(Escape.terminal(name, max: 60)),
-                .number((use ?? refusals)?.partition?.description ?? "–"),
-                figure(use, \.reads), figure(use, \.writes),
-                Self.refused(table) == 0 ? .number("0") : figure(refusals, \.weight),
+                .number((use ?? throttles)?.partition?.description ?? "–"),
+                metricCell(use, \.reads), metricCell(use, \.writes),
+                Self.throttledCount(table) == 0 ? .number("0") : metricCell(throttles, \.weight),
             ])
         }
         return grid.rendered(self.style)
@@ -195,12 +195,12 @@ struct CapacityView {
         return millionths.flatMap { JSONValue.decimal($0, places: 6).numberText } ?? "\(units)"
     }
 
-    private static func refused(_ table: Capacity.Table) -> UInt64 {
+    private static func throttledCount(_ table: Capacity.Table) -> UInt64 {
         table.reads.refused + table.writes.refused
     }
 
     private static func isUsed(_ table: Capacity.Table) -> Bool {
-        Self.refused(table) > 0 || table.reads.units > 0 || table.writes.units > 0
+        Self.throttledCount(table) > 0 || table.reads.units > 0 || table.writes.units > 0
     }
 }
 

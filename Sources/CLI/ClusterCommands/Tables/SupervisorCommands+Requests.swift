@@ -20,12 +20,12 @@ extension SupervisorCommands {
                 headings: [
                     "time", "region", "operation", "table", "key", "latency", "status", "fault",
                 ],
-                conceding: [.shorten("key", to: 16), .shorten("table", to: 12), .drop("latency")]
+                shrinking: [.shorten("key", to: 16), .shorten("table", to: 12), .drop("latency")]
             )
-            for request in page.requests { table.row(Self.cells(of: request)) }
+            for request in page.requests { table.addRow(Self.cells(of: request)) }
             let earlier =
                 page.missed == 0
-                ? "" : style.dim("earlier requests not listed: \(Figures.grouped(page.missed))\n")
+                ? "" : style.dim("earlier requests not listed: \(DisplayFormat.grouped(page.missed))\n")
             return earlier + (page.requests.isEmpty ? "No requests.\n" : table.rendered(style))
         }
     }
@@ -47,14 +47,14 @@ extension SupervisorCommands {
             case .success(let reply):
                 page = reply.value
                 if page.missed > 0 {
-                    console.error("requests skipped to keep up: \(Figures.grouped(page.missed))")
+                    console.error("requests skipped to keep up: \(DisplayFormat.grouped(page.missed))")
                 }
             // The supervisor restarts a gateway that has exited.
             case .failure(let error) where error.status == 503: continue
             case .failure(let error): throw ClusterError(error.message, hint: error.hint ?? "")
             }
         }
-        return ExitCode.done
+        return ExitCode.success
     }
 
     /// Returns one line per request; `widths` only grow, so that later lines stay aligned.
@@ -87,9 +87,9 @@ extension SupervisorCommands {
         }
         let status = text([request.status.map { "\($0)" } ?? "no response", request.error])
         return [
-            .dim(TimeText.moment(request.atMs * 1_000_000)), .plain(request.region),
+            .dim(TimeText.localTime(request.atMs * 1_000_000)), .plain(request.region),
             .plain(text([request.operation])), .plain(text([request.table, request.index], "/")),
-            .plain(text([request.key])), .number(Figures.duration(request.latencyUs * 1_000)),
+            .plain(text([request.key])), .number(DisplayFormat.duration(request.latencyUs * 1_000)),
             request.status == 200 ? .plain(status) : .bad(status),
             .warning(text([request.fault, request.effect])),
         ]

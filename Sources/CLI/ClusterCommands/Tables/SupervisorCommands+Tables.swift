@@ -20,7 +20,7 @@ extension SupervisorCommands {
     private static func text(of table: Summary, _ style: TextStyle) -> String {
         var facts = ReportTable(indent: 2)
         func add(_ label: String, _ parts: [String?]) {
-            facts.row([.dim(label), .plain(parts.compactMap { $0 }.joined(separator: ", "))])
+            facts.addRow([.dim(label), .plain(parts.compactMap { $0 }.joined(separator: ", "))])
         }
         add(
             "key",
@@ -50,15 +50,15 @@ extension SupervisorCommands {
         for witness in table.witnesses { add("witness", [witness]) }
         var replicas = ReportTable(indent: 2)
         for replica in table.replicas {
-            replicas.row([
+            replicas.addRow([
                 .plain(replica.region),
                 replica.status == "ACTIVE"
                     ? .good("ACTIVE") : .warning(replica.status ?? "unknown"),
                 .number(
-                    replica.itemCount.map { Figures.grouped($0) + ($0 == 1 ? " item" : " items") }
+                    replica.itemCount.map { DisplayFormat.grouped($0) + ($0 == 1 ? " item" : " items") }
                         ?? "? items"
                 ),
-                .number(replica.sizeBytes.map(Figures.bytes) ?? ""),
+                .number(replica.sizeBytes.map(DisplayFormat.bytes) ?? ""),
                 .plain(replica.deletionProtection == true ? "deletion protection" : ""),
             ])
         }

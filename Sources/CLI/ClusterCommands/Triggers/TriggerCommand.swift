@@ -8,8 +8,10 @@ import HTTPClient
 import JSON
 import Topology
 
-/// `atoll trigger add` and `remove`: asks a region as any client of Lambda's API does, and defines
-/// what a function's name stands for in the cluster's directory.
+/// Runs `atoll trigger add` and `remove`.
+///
+/// It calls a region's Lambda API like any client, and stores function definitions in the cluster's
+/// directory.
 struct TriggerCommand {
     let command: ParsedCommand
     let console: Console
@@ -24,7 +26,7 @@ struct TriggerCommand {
         case "trigger add": try self.add()
         default: try self.remove()
         }
-        return ExitCode.done
+        return ExitCode.success
     }
 
     // MARK: Adding
@@ -32,26 +34,26 @@ struct TriggerCommand {
     private func add() throws(ClusterError) {
         let table = self.command.positionals[0]
         let region = try self.region(self.command.value("--region"))
-        var request = try TriggerSettingWords(self.command).json
-        let function = try self.function()
-        request["EventSourceArn"] = .string(try self.stream(of: table, in: region))
+        var request = try TriggerArguments(self.command).json
+        let function = try self.resolveFunction()
+        request["EventSourceArn"] = .string(try self.ensureStream(of: table, in: region))
         request["FunctionName"] = .string(function)
         if let file = self.command.value("--on-failure") {
-            let name = try self.define(.file(try Self.writable(file)), like: "failures")
+            let name = try self.define(.file(try Self.checkedWritablePath(file)), like: "failures")
             request["DestinationConfig"] = ["OnFailure": ["Destination": .string(name)]]
         }
-        let answer = try self.lambda("POST", "", request, in: region)
-        guard answer.status != 409 else {
+        let response = try self.callLambda("POST", path: "", body: request, in: region)
+        guard response.status != 409 else {
             throw ClusterError(
                 "a trigger on \(table) already invokes \(function) in \(region.name)",
                 hint: "See atoll triggers; to replace it, first run: atoll trigger remove "
                     + "\(function)"
             )
         }
-        let json = try Self.result(of: answer, region)
+        let json = try Self.result(of: response, region)
         let isRead = self.waitUntilRead(json["UUID"]?.string ?? "")
         if self.command.has("--json") { return self.console.print(json) }
-        let id = TriggerView.shortened(json["UUID"]?.string ?? "")
+        let id = TriggerView.shortID(json["UUID"]?.string ?? "")
         self.console.print(
             "\(id): added a trigger on \(table) in \(region.name)\n"
                 + (isRead ? "" : "no node has started reading the stream yet\n")
@@ -59,7 +61,7 @@ struct TriggerCommand {
         )
     }
 
-    /// A stream that has just been opened takes a moment to be read.
+    /// Waits briefly for the nodes to start reading a new trigger's stream.
     private func waitUntilRead(_ id: String) -> Bool {
         let client = ControlClient(cluster: self.cluster)
         for _ in 0..<60 {
@@ -71,8 +73,9 @@ struct TriggerCommand {
         return false
     }
 
-    /// Where lines can be added to a file; one that cannot be written would lose them unseen.
-    private static func writable(_ file: String) throws(ClusterError) -> String {
+    /// Returns a file's absolute path, rejecting an unwritable file that would silently lose
+    /// records.
+    private static func checkedWritablePath(_ file: String) throws(ClusterError) -> String {
         let path = Files.absolute(file)
         let isWritable =
             Files.exists(path)
@@ -96,18 +99,18 @@ struct TriggerCommand {
         return region
     }
 
-    private func function() throws(ClusterError) -> String {
+    private func resolveFunction() throws(ClusterError) -> String {
         switch (self.command.value("--url"), self.command.value("--exec")) {
         case (let address?, nil): return address
         case (nil, let text?):
-            let words = try FunctionWords.checked(text)
+            let arguments = try FunctionCommandLine.validatedArguments(text)
             let definition = FunctionDefinition.command(
-                words,
+                arguments,
                 directory: Files.currentDirectory,
-                path: FunctionWords.path
+                path: FunctionCommandLine.path
             )
-            // After the script, if there is one.
-            let named = words.dropFirst().first { !$0.hasPrefix("-") } ?? words[0]
+            // Name the function after its script, if it has one.
+            let named = arguments.dropFirst().first { !$0.hasPrefix("-") } ?? arguments[0]
             let file = named.split(separator: "/").last.map(String.init) ?? named
             return try self.define(definition, like: String(file.prefix { $0 != "." }))
         default:
@@ -122,7 +125,7 @@ struct TriggerCommand {
         _ definition: FunctionDefinition,
         like name: String
     ) throws(ClusterError) -> String {
-        guard !self.cluster.isAttached else { throw AttachedLimits.function }
+        guard !self.cluster.isAttached else { throw AttachedLimits.triggerError }
         do throws(FileError) {
             return try self.functions.define(definition, like: name)
         } catch {
@@ -132,17 +135,17 @@ struct TriggerCommand {
 
     // MARK: The table's stream
 
-    /// The stream that a table has; one without gets one that shows both images.
-    private func stream(
+    /// Returns the ARN of a table's stream, enabling one with new and old images if needed.
+    private func ensureStream(
         of table: String,
         in region: ClusterState.Region
     ) throws(ClusterError) -> String {
-        var description = try self.table("DescribeTable", table, in: region)
+        var description = try self.callDynamoDB("DescribeTable", table: table, in: region)
         if description["StreamSpecification"]?["StreamEnabled"]?.bool != true {
-            description = try self.table(
+            description = try self.callDynamoDB(
                 "UpdateTable",
-                table,
-                [
+                table: table,
+                parameters: [
                     "StreamSpecification": [
                         "StreamEnabled": true, "StreamViewType": "NEW_AND_OLD_IMAGES",
                     ]
@@ -156,22 +159,22 @@ struct TriggerCommand {
         return stream
     }
 
-    private func table(
+    private func callDynamoDB(
         _ operation: String,
-        _ table: String,
-        _ more: JSONValue = [:],
+        table: String,
+        parameters more: JSONValue = [:],
         in region: ClusterState.Region
     ) throws(ClusterError) -> JSONValue {
         var body = more
         body["TableName"] = .string(table)
         let request = HTTPRequestBuilder.dynamoDB(operation, host: "127.0.0.1:\(region.port)")
-        let answer = try Self.result(of: self.exchange(request, body, in: region), region)
-        return answer["Table"] ?? answer["TableDescription"] ?? .null
+        let response = try Self.result(of: self.exchange(request, body, in: region), region)
+        return response["Table"] ?? response["TableDescription"] ?? .null
     }
 
     // MARK: Removing
 
-    private struct Known {
+    private struct ExistingTrigger {
         var id: String
         var region: ClusterState.Region
         var table: String
@@ -179,37 +182,37 @@ struct TriggerCommand {
     }
 
     private func remove() throws(ClusterError) {
-        let wish = self.command.positionals[0]
-        var known: [Known] = []
-        var silence: ClusterError?
+        let selector = self.command.positionals[0]
+        var known: [ExistingTrigger] = []
+        var regionError: ClusterError?
         for region in self.cluster.regions {
             do throws(ClusterError) {
-                known += try self.known(in: region)
+                known += try self.listTriggers(in: region)
             } catch {
-                silence = silence ?? error
+                regionError = regionError ?? error
             }
         }
-        let isNamed = { (trigger: Known) in !wish.isEmpty && trigger.id.hasPrefix(wish) }
-        // A region that is down may call the same function; an id names one trigger.
-        if let silence, !known.contains(where: isNamed) { throw silence }
+        let isNamed = { (trigger: ExistingTrigger) in !selector.isEmpty && trigger.id.hasPrefix(selector) }
+        // An unavailable region may use the same function, so only an id is unambiguous.
+        if let regionError, !known.contains(where: isNamed) { throw regionError }
         let found = known.filter {
-            isNamed($0) || $0.function == wish || $0.function == "http://" + wish
+            isNamed($0) || $0.function == selector || $0.function == "http://" + selector
         }
         guard let one = found.first else {
             throw ClusterError(
-                "no trigger has the ID or function \"\(wish)\"",
+                "no trigger has the ID or function \"\(selector)\"",
                 hint: "List the triggers: atoll triggers"
             )
         }
         guard found.count == 1 else {
             let names = found.map { "\($0.id.prefix(8)) (\($0.table) in \($0.region.name))" }
             throw ClusterError(
-                "\(wish) matches \(found.count) triggers",
+                "\(selector) matches \(found.count) triggers",
                 hint: "Specify one: \(names.joined(separator: ", "))."
             )
         }
-        let answer = try self.lambda("DELETE", "/\(one.id)", nil, in: one.region)
-        let json = try Self.result(of: answer, one.region)
+        let response = try self.callLambda("DELETE", path: "/\(one.id)", body: nil, in: one.region)
+        let json = try Self.result(of: response, one.region)
         if self.command.has("--json") { return self.console.print(json) }
         self.console.print(
             "\(one.id.prefix(8)): removed the trigger on \(one.table) that invoked "
@@ -217,36 +220,36 @@ struct TriggerCommand {
         )
     }
 
-    private func known(in region: ClusterState.Region) throws(ClusterError) -> [Known] {
+    private func listTriggers(in region: ClusterState.Region) throws(ClusterError) -> [ExistingTrigger] {
         var entries: [JSONValue] = []
         var query: String? = ""
-        while let asked = query {
-            let page = try Self.result(of: self.lambda("GET", asked, nil, in: region), region)
+        while let current = query {
+            let page = try Self.result(of: self.callLambda("GET", path: current, body: nil, in: region), region)
             entries += page.list("EventSourceMappings")
             query = page["NextMarker"]?.string.map { "?Marker=\($0)" }
         }
         return entries.map { entry in
             let source = entry["EventSourceArn"]?.string?.split(separator: "/") ?? []
             let function = entry["FunctionArn"]?.string ?? ""
-            return Known(
+            return ExistingTrigger(
                 id: entry["UUID"]?.string ?? "",
                 region: region,
                 table: source.count > 1 ? String(source[1]) : "?",
-                // Of an ARN the name, of an address all.
+                // Use the name from an ARN, or the full address.
                 function: function.hasPrefix("arn:")
                     ? String(function.split(separator: ":").dropFirst(6).first ?? "") : function
             )
         }
     }
 
-    // MARK: Asking
+    // MARK: Requests
 
     private typealias Reply = (status: Int, json: JSONValue)
 
-    private func lambda(
+    private func callLambda(
         _ method: String,
-        _ path: String,
-        _ body: JSONValue?,
+        path: String,
+        body: JSONValue?,
         in region: ClusterState.Region
     ) throws(ClusterError) -> Reply {
         var request = HTTPRequestBuilder(
@@ -266,29 +269,29 @@ struct TriggerCommand {
         in region: ClusterState.Region
     ) throws(ClusterError) -> Reply {
         let bytes = request.bytes(body: body?.serialized() ?? [])
-        let answer: Reply?
+        let response: Reply?
         do throws(LoopError) {
-            answer = try BlockingConnection(port: region.port).exchange(bytes, 20_000)
+            response = try BlockingConnection(port: region.port).exchange(bytes, timeoutMilliseconds: 20_000)
         } catch {
             throw ClusterError(
                 "\(region.name) does not respond: \(error.description)",
                 hint: "See why: atoll status"
             )
         }
-        guard let answer else {
+        guard let response else {
             throw ClusterError("\(region.name) does not respond", hint: "See why: atoll status")
         }
-        return answer
+        return response
     }
 
     private static func result(
-        of answer: Reply,
+        of response: Reply,
         _ region: ClusterState.Region
     ) throws(ClusterError) -> JSONValue {
-        guard (200..<300).contains(answer.status) else {
-            let text = answer.json.errorMessage ?? "HTTP \(answer.status)"
+        guard (200..<300).contains(response.status) else {
+            let text = response.json.errorMessage ?? "HTTP \(response.status)"
             throw ClusterError("\(region.name) rejected the request: \(text)", hint: "")
         }
-        return answer.json
+        return response.json
     }
 }

@@ -17,26 +17,26 @@ struct TriggerView {
             headings: [
                 "trigger", "table", "region", "function", "behind", "processed", "discarded",
             ],
-            conceding: (hasLost ? [] : [.drop("discarded")])
+            shrinking: (hasLost ? [] : [.drop("discarded")])
                 + [.shorten("function", to: 16), .drop("region")]
         )
         for trigger in triggers {
             let abandoned = Self.count(trigger.abandoned, of: trigger)
-            table.row([
-                .plain(Self.shortened(trigger.id)), .plain(trigger.table),
+            table.addRow([
+                .plain(Self.shortID(trigger.id)), .plain(trigger.table),
                 .plain(trigger.region),
                 .plain(Self.function(trigger)),
-                self.behind(trigger), .number(Self.count(trigger.taken, of: trigger).text()),
-                abandoned.least ?? 0 > 0
+                self.lagCell(trigger), .number(Self.count(trigger.taken, of: trigger).text()),
+                abandoned.lowerBound ?? 0 > 0
                     ? .warningNumber(abandoned.text()) : .number(abandoned.text()),
             ])
         }
         return table.rendered(self.style)
-            + triggers.map { self.troubles(of: $0, logs) }.joined()
+            + triggers.map { self.warnings(of: $0, logs) }.joined()
     }
 
     /// Returns a lower bound if some partitions are not being read.
-    private static func count(_ count: UInt64?, of trigger: SupervisorAPI.Trigger) -> Measured {
+    private static func count(_ count: UInt64?, of trigger: SupervisorAPI.Trigger) -> BoundedMetric {
         guard let count else { return .unknown }
         return trigger.partitionsRead == trigger.partitions ? .exact(count) : .atLeast(count)
     }
@@ -45,21 +45,21 @@ struct TriggerView {
         Escape.terminal(trigger.command ?? trigger.function)
     }
 
-    static func shortened(_ id: String) -> String { String(id.prefix(8)) }
+    static func shortID(_ id: String) -> String { String(id.prefix(8)) }
 
     /// Returns the age of the oldest change that the function has not processed.
-    private func behind(_ trigger: SupervisorAPI.Trigger) -> TableCell {
+    private func lagCell(_ trigger: SupervisorAPI.Trigger) -> TableCell {
         if !trigger.enabled { return .dim("disabled") }
         if !trigger.known { return .warning("unknown") }
         guard let age = trigger.oldestAgeNs else { return .number("0 s") }
-        let text = Figures.duration(age)
+        let text = DisplayFormat.duration(age)
         return age > 5_000_000_000 ? .warningNumber(text) : .number(text)
     }
 
     /// Returns a trigger's warnings, one per line.
-    private func troubles(of trigger: SupervisorAPI.Trigger, _ logs: (String) -> String?) -> String
+    private func warnings(of trigger: SupervisorAPI.Trigger, _ logs: (String) -> String?) -> String
     {
-        let name = self.style.yellow(Self.shortened(trigger.id)) + ": "
+        let name = self.style.yellow(Self.shortID(trigger.id)) + ": "
         var lines = self.states(of: trigger) + (trigger.warnings ?? []).map(Self.line)
         if let error = trigger.reportError {
             lines.append("cannot record discarded batches: \(Self.line(error))")
@@ -70,9 +70,9 @@ struct TriggerView {
                 failures > 0
                 ? "its shard is blocked; failed \(failures) ×" : "the last invocation failed"
             lines.append("\(waits): \(Self.line(error))")
-        } else if let calling = trigger.callingNs, calling > Self.patience {
+        } else if let calling = trigger.callingNs, calling > Self.slowInvocationThreshold {
             lines.append(
-                "an invocation has been queued or running for \(Figures.duration(calling))"
+                "an invocation has been queued or running for \(DisplayFormat.duration(calling))"
             )
         }
         var text = lines.map { name + $0 + "\n" }.joined()
@@ -85,7 +85,7 @@ struct TriggerView {
     }
 
     /// The duration after which a running invocation is reported.
-    private static let patience: UInt64 = 10_000_000_000
+    private static let slowInvocationThreshold: UInt64 = 10_000_000_000
 
     /// Shortens a function's error message to one line.
     private static func line(_ error: String) -> String { Escape.terminal(error, max: 300) }
@@ -103,7 +103,7 @@ struct TriggerView {
         }
         if held > 0 {
             lines.append(
-                "invocations are paused in \(Figures.count(held, "partition")): the leader has no "
+                "invocations are paused in \(DisplayFormat.count(held, "partition")): the leader has no "
                     + "lease or cannot reach the catalog leader; see atoll faults"
             )
         }
@@ -112,7 +112,7 @@ struct TriggerView {
             let end =
                 trigger.function.hasPrefix("arn:")
                 ? "It is removed automatically when those changes expire"
-                : "Remove it: atoll trigger remove \(Self.shortened(trigger.id))"
+                : "Remove it: atoll trigger remove \(Self.shortID(trigger.id))"
             lines.append("its table was deleted; earlier changes are still delivered. \(end)")
         } else if trigger.ended {
             lines.append(
@@ -127,24 +127,24 @@ struct TriggerView {
         }
         if let count = trigger.abandoned, count > 0, trigger.function.contains(":kinesis:") {
             lines.append(
-                "discarded \(Figures.count(Int(clamping: count), "change")) that Kinesis cannot "
+                "discarded \(DisplayFormat.count(Int(clamping: count), "change")) that Kinesis cannot "
                     + "accept (the limit is 1 MiB of JSON); the nodes' logs give the reasons"
             )
         }
         if let skipped = trigger.skipped, skipped > 0 {
-            lines.append("its filters skipped \(Figures.count(Int(clamping: skipped), "change"))")
+            lines.append("its filters skipped \(DisplayFormat.count(Int(clamping: skipped), "change"))")
         }
         return lines
     }
 
     /// Renders one invocation for `--follow`.
     func line(_ call: NodeAPI.TriggerCall) -> String {
-        let time = TimeText.moment(call.atNs)
-        let changes = Figures.count(call.changes, "change")
-        let took = Figures.duration(call.tookNs)
-        let place = "\(call.region ?? "") \(call.table)"
+        let time = TimeText.localTime(call.atNs)
+        let changes = DisplayFormat.count(call.changes, "change")
+        let took = DisplayFormat.duration(call.tookNs)
+        let location = "\(call.region ?? "") \(call.table)"
         let function = Escape.terminal(call.function)
-        let what = "\(time)  \(place) → \(function): \(changes) in \(took)"
+        let what = "\(time)  \(location) → \(function): \(changes) in \(took)"
         guard let error = call.error else { return what + "\n" }
         return what + self.style.yellow(", failed") + ": \(Self.line(error))\n"
     }

@@ -17,7 +17,7 @@ struct TriggersCommand {
             let functions = FunctionFolder(ClusterDirectory(path: self.client.cluster.directory))
             let text = view.list(reply.value.triggers, logs: functions.log)
             self.console.print(reply.json, for: self.command, or: text)
-            return ExitCode.done
+            return ExitCode.success
         }
         func line(_ call: NodeAPI.TriggerCall) -> String {
             String(decoding: JSONValue(encoding: call).serialized(), as: UTF8.self) + "\n"

@@ -3,9 +3,9 @@ public import ControlAPI
 import JSON
 import UserText
 
-/// `atoll backups` for people.
+/// Renders the output of `atoll backups`.
 public struct BackupsView {
-    /// Of those that have ended.
+    /// The maximum number of finished jobs to show.
     private static let jobsMax = 10
 
     private let list: BackupList
@@ -16,7 +16,7 @@ public struct BackupsView {
         self.style = style
     }
 
-    /// Empty where there is nothing.
+    /// The full output; empty if there is nothing to list.
     public var text: String {
         [self.windows, self.backups, self.jobs].filter { !$0.isEmpty }.joined(separator: "\n")
     }
@@ -26,15 +26,15 @@ public struct BackupsView {
         guard !windows.isEmpty else { return "" }
         var table = ReportTable(
             headings: ["PITR", "region", "from", "to", "copies", "size", "retention"],
-            conceding: [.drop("copies")]
+            shrinking: [.drop("copies")]
         )
         for window in windows {
-            // The end is as of the last look, which a region in trouble may not have had since.
+            // The end time is from the last check, which may be stale for a failing region.
             let isStale = window.trouble != nil && window.latestNs != nil
             let end = Self.time(window.latestNs) + (isStale ? " or later" : "")
-            table.row([
+            table.addRow([
                 .plain(window.table), .plain(window.region),
-                .plain(window.earliestNs.map(Window.text) ?? "not yet"),
+                .plain(window.earliestNs.map(PITRWindow.text) ?? "not yet"),
                 .plain(end), Self.count(window.copies),
                 Self.size(window.bytes), self.retention(window),
             ])
@@ -42,12 +42,12 @@ public struct BackupsView {
         return table.rendered(self.style)
     }
 
-    private func retention(_ window: Window) -> TableCell {
-        let days = Figures.count(window.days, "day")
-        if let trouble = window.trouble { return .bad(Escape.terminal(trouble, max: .max)) }
+    private func retention(_ window: PITRWindow) -> TableCell {
+        let days = DisplayFormat.count(window.days, "day")
+        if let problem = window.trouble { return .bad(Escape.terminal(problem, max: .max)) }
         switch window.limitedBy {
         case "bytes":
-            let limit = Figures.bytes(self.list.limitBytes)
+            let limit = DisplayFormat.bytes(self.list.limitBytes)
             return .warning("less than \(days): backup-limit is \(limit)")
         case "gap": return .warning("less than \(days): the earlier log has a gap")
         default: return .plain(days)
@@ -59,13 +59,13 @@ public struct BackupsView {
         guard !backups.isEmpty else { return "" }
         var table = ReportTable(
             headings: ["backup", "table", "region", "as of", "items", "size", "id", ""],
-            conceding: [.drop("id")]
+            shrinking: [.drop("id")]
         )
         for backup in backups {
             let expiry = backup.expiresNs.map {
-                "until " + TimeText.moment($0).prefix(10)
+                "until " + TimeText.localTime($0).prefix(10)
             }
-            table.row([
+            table.addRow([
                 .plain(backup.name), .plain(backup.table),
                 .plain(backup.region), .plain(Self.time(backup.momentNs)),
                 Self.count(backup.items), Self.size(backup.bytes), .dim(backup.id),
@@ -81,16 +81,16 @@ public struct BackupsView {
         let all = self.list.jobs.filter {
             $0.kind != "backup" || $0.status != "done"
         }
-        let ended = all.filter { !$0.isUnderWay }
+        let ended = all.filter { !$0.isInFlight }
         guard !all.isEmpty else { return "" }
         var table = ReportTable(headings: ["job", "table", "region", "started", "took", ""])
-        for job in ended.suffix(Self.jobsMax) + all.filter(\.isUnderWay) {
+        for job in ended.suffix(Self.jobsMax) + all.filter(\.isInFlight) {
             let start = job.startedNs ?? 0
-            table.row([
+            table.addRow([
                 .plain(job.kind == "bulk" ? "bulk put" : job.kind),
                 .plain(job.table), .plain(job.region),
-                .plain(TimeText.moment(start)),
-                .number(job.endedNs.map { Figures.duration($0 - min($0, start)) } ?? ""),
+                .plain(TimeText.localTime(start)),
+                .number(job.endedNs.map { DisplayFormat.duration($0 - min($0, start)) } ?? ""),
                 Self.outcome(job),
             ])
         }
@@ -100,32 +100,32 @@ public struct BackupsView {
     }
 
     private static func outcome(_ job: BackupList.Job) -> TableCell {
-        guard !job.isUnderWay else { return .warning(job.progressText) }
+        guard !job.isInFlight else { return .warning(job.progressText) }
         guard job.status != "cancelled" else { return .warning("cancelled") }
         guard job.isDone else { return .bad("failed: " + job.failureText) }
-        let (items, refused) = job.counts
-        let text = "done" + (items.map { ": " + Figures.count($0, "item") } ?? "")
-        guard refused > 0 else { return .good(text) }
+        let (items, rejected) = job.counts
+        let text = "done" + (items.map { ": " + DisplayFormat.count($0, "item") } ?? "")
+        guard rejected > 0 else { return .good(text) }
         let first = job.result?.list("refusals").first?["message"]?.string
         return .warning(
-            "\(text), \(refused) rejected"
+            "\(text), \(rejected) rejected"
                 + (first.map { ": " + Escape.terminal($0, max: .max) } ?? "")
         )
     }
 
     static func time(_ nanoseconds: UInt64?) -> String {
-        nanoseconds.map { TimeText.moment($0) } ?? "?"
+        nanoseconds.map { TimeText.localTime($0) } ?? "?"
     }
 
     /// `3 items, 1.2 kB`.
     static func amount(items: Int?, bytes: UInt64?) -> String {
-        (items.map { Figures.count($0, "item") } ?? "? items") + ", " + self.size(bytes).text
+        (items.map { DisplayFormat.count($0, "item") } ?? "? items") + ", " + self.size(bytes).text
     }
 
     private static func count(_ count: Int?) -> TableCell { .number(count?.description ?? "?") }
 
     private static func size(_ bytes: UInt64?) -> TableCell {
-        .number(bytes.map(Figures.bytes) ?? "?")
+        .number(bytes.map(DisplayFormat.bytes) ?? "?")
     }
 }
 
@@ -134,7 +134,7 @@ extension BackupList.Backup {
 }
 
 extension BackupList.Job {
-    var isUnderWay: Bool { ["waiting", "running"].contains(self.status) }
+    var isInFlight: Bool { ["waiting", "running"].contains(self.status) }
 
     /// An import that rejected an item has failed, as on AWS, but it keeps its table.
     var isDone: Bool {
@@ -144,9 +144,9 @@ extension BackupList.Job {
     /// The items that a finished job has transferred and rejected.
     var counts: (items: Int?, refused: Int) {
         let result = self.result ?? .null
-        let refused = (result["ErrorCount"] ?? result["FailedItemCount"])?.int ?? 0
+        let rejected = (result["ErrorCount"] ?? result["FailedItemCount"])?.int ?? 0
         let items = result["items"] ?? result["ItemCount"] ?? result["ImportedItemCount"]
-        return (items?.int ?? result["ProcessedItemCount"]?.int.map { $0 - refused }, refused)
+        return (items?.int ?? result["ProcessedItemCount"]?.int.map { $0 - rejected }, rejected)
     }
 
     var progressText: String {
@@ -154,7 +154,7 @@ extension BackupList.Job {
         guard let progress = self.progress, let items = progress["items"]?.int else {
             return self.status + again
         }
-        var text = Figures.count(items, "item")
+        var text = DisplayFormat.count(items, "item")
         if let total = progress["total"]?.int, total > 0, let bytes = progress["bytes"]?.int {
             text += ", \(min(100, bytes * 100 / total)) %"
         } else if let part = progress["part"]?.int, let parts = progress["parts"]?.int {

@@ -1,99 +1,99 @@
 import CommandKit
 import ControlAPI
 
-/// What a restore is made of: a backup, or a moment of one region's continuous backups.
+/// The source of a restore: a backup, or a time in one region's PITR window.
 struct RestorePoint {
     var table: String
     var region: String
-    /// Nil for the latest one.
-    var moment: UInt64?
+    /// The time to restore to; nil for the latest restorable time.
+    var restoreTime: UInt64?
     var backup: BackupList.Backup?
     var conflict: SupervisorAPI.Conflict?
 
-    /// What the command line asks for.
-    init(_ errand: Errand) throws(ClusterError) {
-        let command = errand.command
-        let ways = ["--to", "--before-conflict", "--from"]
-        guard ways.count(where: command.has) == 1 else {
+    /// Resolves the restore point that the command line specifies.
+    init(_ context: DataCommandContext) throws(ClusterError) {
+        let command = context.command
+        let options = ["--to", "--before-conflict", "--from"]
+        guard options.count(where: command.has) == 1 else {
             throw ClusterError(
                 "restore takes one of --to TIME, --before-conflict ID and --from BACKUP",
-                hint: "List the backups: \(errand.line("backups"))"
+                hint: "List the backups: \(context.commandLine("backups"))"
             )
         }
         if let word = command.value("--from") {
-            let backup = try errand.backup(word, of: command.positional(0))
+            let backup = try context.backup(word, of: command.positional(0))
             (self.table, self.region) = (backup.table, backup.region)
-            (self.moment, self.backup) = (backup.momentNs, backup)
+            (self.restoreTime, self.backup) = (backup.momentNs, backup)
         } else if let id = command.value("--before-conflict") {
-            let conflict = try ControlClient(cluster: errand.cluster)
+            let conflict = try ControlClient(cluster: context.cluster)
                 .call(SupervisorAPI.conflict, .init { $0.id = id }).value
-            // Another table may be wanted as it was then, too.
+            // The user may restore a different table to the same time.
             self.table = command.positional(0) ?? conflict.table
-            let moments = ConflictMoments(conflict)
-            self.region = try Self.region(self.table, moments.regions, errand, moments.moment)
-            (self.moment, self.conflict) = (moments.moment(in: self.region), conflict)
+            let times = ConflictRestoreTimes(conflict)
+            self.region = try Self.chooseRegion(for: self.table, preferring: times.regions, context, times.restoreTime)
+            (self.restoreTime, self.conflict) = (times.restoreTime(in: self.region), conflict)
         } else {
-            guard let table = command.positional(0), let moment = try errand.moment("--to") else {
+            guard let table = command.positional(0), let restoreTime = try context.pastTime(option: "--to") else {
                 throw ClusterError(
                     "--to needs a table",
                     hint: "Usage: atoll backup restore TABLE --to TIME"
                 )
             }
             self.table = table
-            self.region = try Self.region(table, command.values("--target-region"), errand) { _ in
-                moment
+            self.region = try Self.chooseRegion(for: table, preferring: command.values("--target-region"), context) { _ in
+                restoreTime
             }
-            self.moment = ["now", "latest"].contains(command.value("--to")) ? nil : moment
+            self.restoreTime = ["now", "latest"].contains(command.value("--to")) ? nil : restoreTime
         }
     }
 
-    /// The first region whose window has its moment, the preferred ones before others, and
-    /// those that serve before those that are down.
-    static func region(
-        _ table: String,
-        _ preferred: [String],
-        _ errand: Errand,
-        _ moment: (String) -> UInt64
+    /// Returns a region whose window covers its restore time, favoring available and preferred
+    /// ones.
+    static func chooseRegion(
+        for table: String,
+        preferring preferred: [String],
+        _ context: DataCommandContext,
+        _ restoreTime: (String) -> UInt64
     ) throws(ClusterError) -> String {
-        let windows = try Window.all(of: table, errand)
-        let asked = errand.command.value("--region")
-        let regions = asked.map { [$0] } ?? preferred + errand.regions
+        let windows = try PITRWindow.all(of: table, context)
+        let requested = context.command.value("--region")
+        let regions = requested.map { [$0] } ?? preferred + context.regions
         let candidates = regions.flatMap { region in windows.filter { $0.region == region } }
         var able: [String] = []
-        for window in candidates where window.earliestNs ?? .max <= moment(window.region) {
+        for window in candidates where window.earliestNs ?? .max <= restoreTime(window.region) {
             if !able.contains(window.region) { able.append(window.region) }
         }
         if let first = able.first {
-            return able.count == 1 ? first : able.first(where: errand.serves) ?? first
+            return able.count == 1 ? first : able.first(where: context.isServing) ?? first
         }
-        var ways = windows.map(\.text)
-        if let backup = try errand.overview(table: table).backups.last {
-            ways.append(
+        var options = windows.map(\.text)
+        if let backup = try context.backupList(table: table).backups.last {
+            options.append(
                 "its latest backup is from \(BackupsView.time(backup.momentNs)): "
-                    + errand.line("backup", "restore", "--from", backup.id)
+                    + context.commandLine("backup", "restore", "--from", backup.id)
             )
         }
-        let hint = "Available: " + ways.joined(separator: "; ")
+        let hint = "Available: " + options.joined(separator: "; ")
         if let window = candidates.first {
-            let time = TimeText.moment(moment(window.region))
+            let time = TimeText.localTime(restoreTime(window.region))
             throw ClusterError(
                 "\(time) is before the earliest restore time of \(table)",
                 hint: hint
             )
         }
-        if ways.isEmpty { _ = try errand.table(table) }
+        if options.isEmpty { _ = try context.table(table) }
         throw ClusterError(
             "point-in-time recovery (PITR) is not enabled for \(table)"
-                + (asked.map { " in \($0)" } ?? ""),
-            hint: ways.isEmpty
+                + (requested.map { " in \($0)" } ?? ""),
+            hint: options.isEmpty
                 ? "Earlier states cannot be restored. Enable PITR for the future: "
-                    + "\(errand.line("backup", "on", table))"
+                    + "\(context.commandLine("backup", "on", table))"
                 : hint
         )
     }
 
     var text: String {
-        let time = self.moment.map { TimeText.moment($0) } ?? "the latest restorable time"
+        let time = self.restoreTime.map { TimeText.localTime($0) } ?? "the latest restorable time"
         return "\(self.table) in \(self.region) as of \(time)"
             + (self.backup.map { " (\($0.name))" } ?? "")
             + (self.conflict.map { ", before both writes of \($0.id)" } ?? "")

@@ -12,7 +12,7 @@ public struct CSVWriter {
     /// The warning about formulas that were written unescaped, if there were any.
     public var warning: String? {
         guard self.formulas > 0 else { return nil }
-        return "a spreadsheet would evaluate \(Figures.count(self.formulas, "value")), such as "
+        return "a spreadsheet would evaluate \(DisplayFormat.count(self.formulas, "value")), such as "
             + "\(self.firstFormula); to keep them as text: --escape-formulas"
     }
 
@@ -21,7 +21,7 @@ public struct CSVWriter {
         let quote = UInt8(ascii: "\"")
         let fields = values.map { value -> [UInt8] in
             let text =
-                value == .null ? [] : value.string.map { self.guarded($0) } ?? value.serialized()
+                value == .null ? [] : value.string.map { self.handlingFormula($0) } ?? value.serialized()
             // An import may trim spaces outside quotes.
             guard
                 text.contains(where: { $0 == quote || $0 == .comma || $0 < 0x20 })
@@ -35,14 +35,14 @@ public struct CSVWriter {
         ]
     }
 
-    private mutating func guarded(_ string: String) -> [UInt8] {
+    private mutating func handlingFormula(_ string: String) -> [UInt8] {
         let text = Array(string.utf8)
         let isFormula = CSVValue.isFormula(text[...])
         if self.escapesFormulas {
             return isFormula || CSVValue.isEscapedFormula(text[...]) ? [0x27] + text : text
         }
         if isFormula {
-            if self.formulas == 0 { self.firstFormula = CSVValue.shown(text[...]) }
+            if self.formulas == 0 { self.firstFormula = CSVValue.quoted(text[...]) }
             self.formulas += 1
         }
         return text

@@ -10,30 +10,30 @@ struct ExportCommand {
         case file(ExportFile)
     }
 
-    private let errand: Errand
+    private let context: DataCommandContext
     private let path: String
     private let format: ExportFile.Format
-    private let watch = Stopwatch()
+    private let stopwatch = Stopwatch()
 
-    private var command: ParsedCommand { self.errand.command }
-    private var voice: Voice { self.errand.voice }
+    private var command: ParsedCommand { self.context.command }
+    private var reporter: CommandReporter { self.context.reporter }
 
-    init(_ errand: Errand) throws(ClusterError) {
-        self.errand = errand
-        let endings = (errand.command.positional(1) ?? "").split(separator: ".").suffix(2)
+    init(_ context: DataCommandContext) throws(ClusterError) {
+        self.context = context
+        let endings = (context.command.positional(1) ?? "").split(separator: ".").suffix(2)
         let word =
-            errand.command.value("--format") ?? ["csv", "ion"].first { endings.contains($0[...]) }
+            context.command.value("--format") ?? ["csv", "ion"].first { endings.contains($0[...]) }
         guard let format = ExportFile.Format(rawValue: word ?? "dynamodb-json") else {
             let known = ExportFile.Format.allCases.map(\.rawValue).joined(separator: ", ")
             throw ClusterError("there is no format \(word ?? "")", hint: "Formats are \(known).")
         }
-        guard format == .csv || !errand.command.has("--escape-formulas") else {
+        guard format == .csv || !context.command.has("--escape-formulas") else {
             throw ClusterError("--escape-formulas applies only to CSV", hint: "Add --format csv")
         }
         self.format = format
         let ending = format == .csv || format == .ion ? format.rawValue : "jsonl"
-        self.path = errand.command.positional(1) ?? "\(errand.command.positionals[0]).\(ending)"
-        errand.voice.isAside = self.path == "-"
+        self.path = context.command.positional(1) ?? "\(context.command.positionals[0]).\(ending)"
+        context.reporter.usesStandardError = self.path == "-"
     }
 
     func run() throws(ClusterError) {
@@ -41,65 +41,65 @@ struct ExportCommand {
         let table = try self.table()
         request["TableArn"] = table.json["TableArn"]
         let destination = try self.destination()
-        let isKept = try Window.all(of: table.name, self.errand).contains {
+        let hasPITR = try PITRWindow.all(of: table.name, self.context).contains {
             $0.region == table.region
         }
         var json: JSONValue = ["table": .string(table.name), "region": .string(table.region)]
-        var staging: Staging?
+        var staging: BucketStagingArea?
         defer { staging?.remove() }
         if case .bucket(let name, let prefix) = destination {
-            let place = try Staging.provide(bucket: name, self.errand)
+            let location = try BucketStagingArea.ensureExists(bucket: name, self.context)
             request["S3Bucket"] = .string(name)
             request["S3Prefix"] = prefix.isEmpty ? nil : .string(prefix)
-            json["bucket"] = .string(place)
+            json["bucket"] = .string(location)
         } else {
-            staging = try Staging(self.errand)
-            request["S3Bucket"] = .string(Staging.bucket)
+            staging = try BucketStagingArea(self.context)
+            request["S3Bucket"] = .string(BucketStagingArea.bucket)
             request["S3Prefix"] = staging.map { .string($0.folder) }
         }
-        let job = try self.export(table, request, isKept: isKept, isStaged: staging != nil)
+        let job = try self.export(table, request, hasPITR: hasPITR, isStaged: staging != nil)
         let manifest = job.result?.text("ExportManifest") ?? ""
-        let key = Mapping(described: table.json).key.map(\.text)
-        var (place, bytes) = (self.path, job.result?["bytes"]?.int ?? 0)
+        let key = ImportMapping(described: table.json).key.map(\.text)
+        var (location, bytes) = (self.path, job.result?["bytes"]?.int ?? 0)
         switch destination {
         case .bucket:
-            place = json.text("bucket") + "/" + Files.directory(of: manifest)
+            location = json.text("bucket") + "/" + Files.directory(of: manifest)
         case .folder(let folder):
             try staging?.copy(into: folder)
-            place = folder + Files.directory(of: manifest).dropFirst(staging?.folder.count ?? 0)
+            location = folder + Files.directory(of: manifest).dropFirst(staging?.folder.count ?? 0)
         case .file(let file):
             guard let data = try staging?.data() else { preconditionFailure("a file is staged") }
             try file.fill(from: data, self.format, key: key) {
-                self.voice.progress("writing \(self.path): \(Figures.bytes(UInt64(file.bytes)))")
+                self.reporter.showProgress("writing \(self.path): \(DisplayFormat.bytes(UInt64(file.bytes)))")
             }
             bytes = file.bytes
             if let warning = file.warning {
-                self.voice.say(self.voice.style.yellow(warning))
+                self.reporter.printText(self.reporter.style.yellow(warning))
                 json["warnings"] = [.string(warning)]
             }
         }
-        self.report(json, job, place: place, bytes: bytes, key: key)
+        self.report(json, job, location: location, bytes: bytes, key: key)
     }
 
     private func request() throws(ClusterError) -> JSONValue {
         var request: JSONValue = ["ExportFormat": self.format == .ion ? "ION" : "DYNAMODB_JSON"]
-        request["FilterSpecification"] = try WrittenFilter.specification(
+        request["FilterSpecification"] = try ExportFilterBuilder.specification(
             where: self.command.value("--where"),
             select: self.command.value("--select")
         )
-        let end = try self.errand.moment("--at").map { JSONValue.number(Moment.seconds($0)) }
-        guard let start = try self.errand.moment("--since") else {
+        let end = try self.context.pastTime(option: "--at").map { JSONValue.number(RestoreTimeFormat.seconds($0)) }
+        guard let start = try self.context.pastTime(option: "--since") else {
             request["ExportTime"] = end
             return request
         }
-        guard self.format.isOfService else {
+        guard self.format.isNative else {
             throw ClusterError(
                 "an incremental export cannot be written as \(self.format.rawValue)",
                 hint: "With --since the formats are dynamodb-json and ion."
             )
         }
         var period: JSONValue = [
-            "ExportFromTime": .number(Moment.seconds(start)),
+            "ExportFromTime": .number(RestoreTimeFormat.seconds(start)),
             "ExportViewType": "NEW_AND_OLD_IMAGES",
         ]
         period["ExportToTime"] = end
@@ -108,15 +108,15 @@ struct ExportCommand {
         return request
     }
 
-    /// For the past, in a region that has kept it.
-    private func table() throws(ClusterError) -> Errand.Table {
+    /// Returns the table, from a region whose PITR window covers any requested past time.
+    private func table() throws(ClusterError) -> DataCommandContext.Table {
         let name = self.command.positionals[0]
-        guard let moment = try self.errand.moment(self.command.has("--since") ? "--since" : "--at")
+        guard let time = try self.context.pastTime(option: self.command.has("--since") ? "--since" : "--at")
         else {
-            return try self.errand.table(name)
+            return try self.context.table(name)
         }
-        let region = try RestorePoint.region(name, [], self.errand) { _ in moment }
-        return try self.errand.table(name, among: [region])
+        let region = try RestorePoint.chooseRegion(for: name, preferring: [], self.context) { _ in time }
+        return try self.context.table(name, among: [region])
     }
 
     private func destination() throws(ClusterError) -> Destination {
@@ -127,7 +127,7 @@ struct ExportCommand {
             )
             return .file(try ExportFile(self.path, mayReplace: force, escapesFormulas: escape))
         }
-        guard self.format.isOfService else {
+        guard self.format.isNative else {
             throw ClusterError(
                 "exports to a folder or bucket use DynamoDB's layout, which does not support "
                     + "\(self.format)",
@@ -141,29 +141,29 @@ struct ExportCommand {
         return .bucket(String(parts.first ?? ""), prefix: parts.dropFirst().joined(separator: "/"))
     }
 
-    /// The service exports from continuous backups: a table without has them for so long.
+    /// Runs the export, temporarily enabling PITR if needed, because DynamoDB requires it.
     private func export(
-        _ table: Errand.Table,
+        _ table: DataCommandContext.Table,
         _ request: JSONValue,
-        isKept: Bool,
+        hasPITR: Bool,
         isStaged: Bool
     ) throws(ClusterError) -> BackupList.Job {
         defer {
-            if !isKept, (try? Window.set(false, table.name, in: table.region, self.errand)) == nil {
-                let line = self.errand.line("backup", "off", table.name, "--region", table.region)
-                self.voice.fail(ClusterError("PITR may still be enabled", hint: line))
+            if !hasPITR, (try? PITRWindow.setEnabled(false, table: table.name, in: table.region, self.context)) == nil {
+                let line = self.context.commandLine("backup", "off", table.name, "--region", table.region)
+                self.reporter.printError(ClusterError("PITR may still be enabled", hint: line))
             }
         }
-        if !isKept {
-            self.voice.say(
+        if !hasPITR {
+            self.reporter.printText(
                 "an export requires PITR; enabling it for \(table.name) until the export ends"
             )
-            try Window.set(true, table.name, in: table.region, self.errand)
+            try PITRWindow.setEnabled(true, table: table.name, in: table.region, self.context)
         }
-        _ = try Window.opened(of: table.name, in: table.region, self.errand)
+        _ = try PITRWindow.waitForBaseCopy(of: table.name, in: table.region, self.context)
         try Interrupt.check()
         let filter = request["FilterSpecification"]?.members?.compactMap(\.value.string) ?? []
-        let answer = try self.errand.ask(
+        let response = try self.context.call(
             "ExportTableToPointInTime",
             request,
             in: table.region,
@@ -172,15 +172,15 @@ struct ExportCommand {
                     separator: "\n  "
                 ),
                 "InvalidExportTimeException":
-                    "See \(self.errand.line("backups")). export-period in the topology is the "
+                    "See \(self.context.commandLine("backups")). export-period in the topology is the "
                     + "shortest period that --since accepts.",
             ]
         )
-        let arn = answer["ExportDescription"]?.text("ExportArn") ?? ""
+        let arn = response["ExportDescription"]?.text("ExportArn") ?? ""
         do {
-            return try self.errand.finish(arn, "exporting \(table.name)")
+            return try self.context.awaitJobSuccess(arn, activity: "exporting \(table.name)")
         } catch {
-            guard Interrupt.hasCome, isStaged else { throw error }
+            guard Interrupt.wasReceived, isStaged else { throw error }
             throw ClusterError("interrupted", hint: "Nothing was written to \(self.path).")
         }
     }
@@ -188,32 +188,32 @@ struct ExportCommand {
     private func report(
         _ json: JSONValue,
         _ job: BackupList.Job,
-        place: String,
+        location: String,
         bytes: Int,
         key: [String]
     ) {
         let items = job.counts.items ?? 0
         let noun = self.command.has("--since") ? "changed item" : "item"
-        self.voice.say(
-            "\(self.voice.style.bold(place == "-" ? "exported" : place)): "
-                + "\(Figures.count(items, noun)) of \(json.text("table")) "
+        self.reporter.printText(
+            "\(self.reporter.style.bold(location == "-" ? "exported" : location)): "
+                + "\(DisplayFormat.count(items, noun)) of \(json.text("table")) "
                 + "in \(json.text("region")) as of \(BackupsView.time(job.momentNs)), "
-                + "\(Figures.bytes(UInt64(bytes))), " + self.watch.text(items)
+                + "\(DisplayFormat.bytes(UInt64(bytes))), " + self.stopwatch.text(items)
         )
-        let isWhole = self.format == .dynamoDBJSON && !self.command.has("--since")
-        if isWhole, !self.command.has("--select"), Files.exists(place) {
+        let isFullExport = self.format == .dynamoDBJSON && !self.command.has("--since")
+        if isFullExport, !self.command.has("--select"), Files.exists(location) {
             let (keys, name) = (key.joined(separator: ","), json.text("table") + "-copy")
-            self.voice.say(
+            self.reporter.printText(
                 "  to import it: "
-                    + self.errand.line("table", "import", place, "--key", keys, "--name", name)
+                    + self.context.commandLine("table", "import", location, "--key", keys, "--name", name)
             )
         }
-        self.voice.result(
+        self.reporter.printResult(
             json.adding([
-                "path": .string(place), "format": .string(self.format.rawValue),
+                "path": .string(location), "format": .string(self.format.rawValue),
                 "exportArn": .string(job.arn), "momentNs": JSONValue(encoding: job.momentNs),
                 "items": .integer(items), "bytes": .integer(bytes),
-                "elapsedMs": self.watch.milliseconds,
+                "elapsedMs": self.stopwatch.milliseconds,
             ])
         )
     }

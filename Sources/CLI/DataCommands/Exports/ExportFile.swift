@@ -4,20 +4,20 @@ import DataModel
 import Glibc
 import JSON
 
-/// One file of all that an export holds; nobody sees half of it.
+/// Writes all items of an export to one file, which appears atomically.
 final class ExportFile {
     enum Format: String, CaseIterable {
         case dynamoDBJSON = "dynamodb-json"
         case ion, json, csv
 
-        /// Whether the service writes it; the others are made of its JSON.
-        var isOfService: Bool { self == .dynamoDBJSON || self == .ion }
+        /// Whether DynamoDB writes this format; the others are converted from DynamoDB JSON.
+        var isNative: Bool { self == .dynamoDBJSON || self == .ion }
     }
 
     private static let columnsMax = 1_000
 
     private let path: String
-    /// Nil for a pipe or a device, which is written as it comes.
+    /// The temporary path; nil for a pipe or a device, which is written directly.
     private let temporary: String?
     private let file: Int32
     private var gzip: GzipWriter?
@@ -28,7 +28,7 @@ final class ExportFile {
     /// The warning about formulas in a CSV file, if it has any.
     var warning: String? { self.csv.warning }
 
-    /// Opens it at once, so that no work is done for a place that cannot be written.
+    /// Opens the file at once, so that an unwritable path fails before any work is done.
     init(_ path: String, mayReplace: Bool, escapesFormulas: Bool) throws(ClusterError) {
         self.csv = CSVWriter(escapesFormulas: escapesFormulas)
         var status = stat()
@@ -40,14 +40,14 @@ final class ExportFile {
                 hint: "Choose another file, or use --force to replace it."
             )
         }
-        self.path = isStream ? path : Files.withoutLinks(path)
+        self.path = isStream ? path : Files.resolvingSymlinks(path)
         self.temporary = isStream ? nil : "\(self.path).\(getpid()).part"
         self.gzip = path.hasSuffix(".gz") ? GzipWriter() : nil
         self.file =
             path == "-"
             ? dup(STDOUT_FILENO)
             : open(self.temporary ?? path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0o644)
-        guard self.file >= 0 else { throw Input.failure("write", path) }
+        guard self.file >= 0 else { throw ImportInput.failure("write", path) }
     }
 
     deinit {
@@ -55,19 +55,16 @@ final class ExportFile {
         if let temporary = self.temporary { unlink(temporary) }
     }
 
-    /// - Parameters:
-    ///   - data: the export's data files.
-    ///   - format: of this file.
-    ///   - key: the columns of CSV that come first.
-    ///   - progress: is called now and then.
-    /// - Throws: when it cannot be written, and after Ctrl-C.
+    /// Converts the export's data files into this file, calling `progress` periodically.
+    ///
+    /// The `key` columns come first in CSV. Throws on a write error or after Ctrl-C.
     func fill(
-        from data: Input,
+        from data: ImportInput,
         _ format: Format,
         key: [String],
         _ progress: () -> Void
     ) throws(ClusterError) {
-        if format.isOfService {
+        if format.isNative {
             let stream = InputStream(data)
             while let piece = try stream.next() { try self.write(piece, progress) }
         } else {
@@ -76,7 +73,7 @@ final class ExportFile {
             if format == .csv {
                 try self.write(self.csv.record(columns.map { .string($0) }), progress)
             }
-            try Self.items(of: source) { cells throws(ClusterError) in
+            try Self.forEachItem(of: source) { cells throws(ClusterError) in
                 let item = JSONValue.object(cells.map { .init($0.name, $0.value.plain) })
                 let line =
                     format == .csv
@@ -87,11 +84,11 @@ final class ExportFile {
         }
         try self.flush(isLast: true)
         if let temporary = self.temporary, rename(temporary, self.path) != 0 {
-            throw Input.failure("write", self.path)
+            throw ImportInput.failure("write", self.path)
         }
     }
 
-    private static func items(
+    private static func forEachItem(
         of source: JSONSource,
         _ take: (Row.Cells) throws(ClusterError) -> Void
     ) throws(ClusterError) {
@@ -108,7 +105,7 @@ final class ExportFile {
         -> [String]
     {
         var names: Set<String> = []
-        try self.items(of: source) { cells throws(ClusterError) in
+        try self.forEachItem(of: source) { cells throws(ClusterError) in
             names.formUnion(cells.lazy.map(\.name))
             guard names.count <= self.columnsMax else {
                 throw ClusterError(
@@ -133,7 +130,7 @@ final class ExportFile {
         self.buffer.removeAll(keepingCapacity: true)
         self.bytes += bytes.count
         guard Files.write(bytes, to: self.file) else {
-            throw errno == EPIPE ? ClusterError("", hint: "") : Input.failure("write", self.path)
+            throw errno == EPIPE ? ClusterError("", hint: "") : ImportInput.failure("write", self.path)
         }
     }
 }

@@ -10,7 +10,7 @@ struct ExportFolder {
     private static let manifestLimit = InputLimit("an export's manifest", mebibytes: 32)
 
     private(set) var paths: [String] = []
-    private(set) var remarks: [String] = []
+    private(set) var warnings: [String] = []
     private let folder: String
 
     /// Finds the only export in a folder, or below its `AWSDynamoDB`.
@@ -43,7 +43,7 @@ struct ExportFolder {
         let present = Files.names(in: self.folder + "/data").map { self.folder + "/data/" + $0 }
         guard Files.exists(self.folder + "/manifest-files.json") else {
             self.paths = present
-            self.remarks = ["manifest-files.json is missing, so checksums are not verified"]
+            self.warnings = ["manifest-files.json is missing, so checksums are not verified"]
             let counts = try present.map(Self.countLines)
             try self.check(total: counts.reduce(0, +), against: summary)
             return
@@ -52,13 +52,13 @@ struct ExportFolder {
         let unlisted = Set(present).subtracting(self.paths).sorted()
         guard !unlisted.isEmpty else { return }
         let names = JSONLayout.listed(unlisted.map { String($0.split(separator: "/").last ?? "") })
-        self.remarks = ["files that the manifest does not list are not imported: \(names)"]
+        self.warnings = ["files that the manifest does not list are not imported: \(names)"]
     }
 
     /// Verifies and collects each file of the manifest, and returns the number of their items.
     private mutating func readManifest() throws(ClusterError) -> Int {
         let path = self.folder + "/manifest-files.json"
-        let scanner = JSONScanner(Input(file: path))
+        let scanner = JSONScanner(ImportInput(file: path))
         var (total, seen) = (0, Set<String>())
         while try scanner.peek() != nil {
             let position = TextPosition(line: scanner.line)
@@ -83,16 +83,16 @@ struct ExportFolder {
         let path = isUnpacked ? String(listed.dropLast(".gz".count)) : listed
         let expected = entry["itemCount"]?.int
         guard Files.exists(path), Files.size(path) > 0 || isUnpacked || expected == 0 else {
-            throw self.failure("incomplete", listed, "is missing or empty")
+            throw self.failure(state: "incomplete", path: listed, problem: "is missing or empty")
         }
         if !isUnpacked, let checksum = entry["md5Checksum"]?.string,
             try Self.checksum(of: path) != checksum
         {
-            throw self.failure("damaged", path, "does not have the manifest's MD5 checksum")
+            throw self.failure(state: "damaged", path: path, problem: "does not have the manifest's MD5 checksum")
         }
         let count = try Self.countLines(path)
         if let expected, count != expected {
-            throw self.failure("damaged", path, "has \(count) items; the manifest says \(expected)")
+            throw self.failure(state: "damaged", path: path, problem: "has \(count) items; the manifest says \(expected)")
         }
         self.paths.append(path)
         return count
@@ -101,7 +101,7 @@ struct ExportFolder {
     private func check(total: Int, against summary: JSONValue) throws(ClusterError) {
         guard let expected = summary["itemCount"]?.int, expected != total else { return }
         let problem = "has \(total) items; manifest-summary.json says \(expected)"
-        throw self.failure(total < expected ? "incomplete" : "damaged", self.folder, problem)
+        throw self.failure(state: total < expected ? "incomplete" : "damaged", path: self.folder, problem: problem)
     }
 
     private var hint: String {
@@ -109,23 +109,23 @@ struct ExportFolder {
             + "atoll table import - --name NAME"
     }
 
-    private func failure(_ state: String, _ path: String, _ problem: String) -> ClusterError {
+    private func failure(state: String, path: String, problem: String) -> ClusterError {
         let name = Escape.terminal(path, max: .max)
         return ClusterError("the export is \(state): \(name) \(problem)", hint: self.hint)
     }
 
     private static func checksum(of path: String) throws(ClusterError) -> String {
         let file = open(path, O_RDONLY | O_CLOEXEC)
-        guard file >= 0 else { throw Input.failure("read", path) }
+        guard file >= 0 else { throw ImportInput.failure("read", path) }
         defer { close(file) }
         let digest = Digest.md5()
-        while let piece = try Input.read(file, name: path) { digest.adding(piece) }
+        while let piece = try ImportInput.read(file, name: path) { digest.adding(piece) }
         return digest.finishAsBase64()
     }
 
     /// Counts the lines that are not empty; an export has one item on each.
     private static func countLines(_ path: String) throws(ClusterError) -> Int {
-        let stream = InputStream(Input(file: path))
+        let stream = InputStream(ImportInput(file: path))
         var (count, isInLine) = (0, false)
         while let piece = try stream.next() {
             for byte in piece {

@@ -16,7 +16,7 @@ enum FileSignature {
     /// Returns the last extension that names a format, in lowercase, or an empty string.
     ///
     /// In a zip archive, the name of the file inside counts.
-    static func fileExtension(of input: Input) -> String {
+    static func fileExtension(of input: ImportInput) -> String {
         let member = input.paths.first.flatMap { try? ByteStream(path: $0, name: input.name) }
         let file = (member?.memberName ?? input.name).split(separator: "/").last ?? ""
         let parts = file.lowercased().split(separator: ".").dropFirst().map(String.init)
@@ -24,35 +24,35 @@ enum FileSignature {
     }
 
     /// Throws if the file is in a well-known format that would otherwise be misread as CSV.
-    static func refuseUnsupported(_ input: Input, start: [UInt8], fileExtension: String)
+    static func rejectUnsupported(_ input: ImportInput, start: [UInt8], fileExtension: String)
         throws(ClusterError)
     {
-        func refusal(_ format: String, _ hint: String) -> ClusterError {
+        func rejection(_ format: String, _ hint: String) -> ClusterError {
             ClusterError(
                 "\(Escape.terminal(input.name, max: .max)) is \(format), which cannot be imported",
                 hint: hint + " If it has another format, set --format."
             )
         }
         if let match = self.signatures.first(where: { start.starts(with: $0.start) }) {
-            throw refusal(match.name, match.hint)
+            throw rejection(match.name, match.hint)
         }
         let text = String(utf8: start.drop { $0 <= 0x20 }.prefix(200)).lowercased()
         let line = text.prefix { !$0.isNewline }
         let isUnnamed = fileExtension.isEmpty
         if ["<!doctype html", "<html"].contains(where: line.hasPrefix) {
-            throw refusal("HTML", self.toCSV)
+            throw rejection("HTML", self.toCSV)
         }
         if line.hasPrefix("<?xml")
             || line.first == "<"
                 && (["xml", "html"].contains(fileExtension) || line.last == ">" && isUnnamed)
         {
-            throw refusal("XML", self.toCSV)
+            throw rejection("XML", self.toCSV)
         }
         let startsAsYAML =
             line == "---" || line.hasPrefix("%yaml") || line.hasPrefix("- ") && line.contains(":")
         let isJSON = line.first == "{" || line.first == "["
         if ["yaml", "yml"].contains(fileExtension) && !isJSON || isUnnamed && startsAsYAML {
-            throw refusal(
+            throw rejection(
                 "YAML",
                 "Convert items to JSON; for a template, use \"atoll table create\"."
             )

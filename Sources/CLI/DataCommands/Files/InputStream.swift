@@ -3,7 +3,7 @@ import UserText
 
 /// Reads an input's text once: by pieces, by lines or by bytes.
 final class InputStream {
-    /// Of a line, a statement or a JSON document.
+    /// The size limit of a line, a statement or a JSON document.
     static let recordBytesMax = 64 << 20
 
     let name: String
@@ -17,7 +17,7 @@ final class InputStream {
     /// The column of the next byte, from 1.
     private(set) var column = 1
 
-    init(_ input: Input) {
+    init(_ input: ImportInput) {
         self.name = input.name
         self.encoding = input.encoding
         self.paths = input.paths[...]
@@ -42,7 +42,7 @@ final class InputStream {
         } catch { throw ClusterError(error) }
     }
 
-    /// The next byte, which stays the next.
+    /// Returns the next byte without consuming it.
     func peek() throws(ClusterError) -> UInt8? {
         if self.offset == self.piece.count {
             (self.piece, self.offset) = (try self.next() ?? [], 0)
@@ -50,7 +50,7 @@ final class InputStream {
         return self.offset < self.piece.count ? self.piece[self.offset] : nil
     }
 
-    func byte() throws(ClusterError) -> UInt8? {
+    func nextByte() throws(ClusterError) -> UInt8? {
         guard let byte = try self.peek() else { return nil }
         self.offset += 1
         if byte == 0x0A {
@@ -61,7 +61,7 @@ final class InputStream {
         return byte
     }
 
-    /// The rest of this line, without its end; nil at the end of all.
+    /// Reads the rest of the line, without its ending; nil at the end of the input.
     func restOfLine() throws(ClusterError) -> [UInt8]? {
         guard try self.peek() != nil else { return nil }
         var bytes: [UInt8] = []
@@ -74,7 +74,7 @@ final class InputStream {
             }
             if end < self.piece.count { break }
         }
-        _ = try self.byte()
+        _ = try self.nextByte()
         if bytes.last == 0x0D { bytes.removeLast() }
         return bytes
     }

@@ -13,13 +13,13 @@ struct ImportCommand {
     private static let objectBytes = 8 << 20
 
     private let command: ParsedCommand
-    private let voice: Voice
-    /// Nil where no cluster is needed.
-    private let errand: Errand?
-    private let existing: Errand.Table?
-    private let watch = Stopwatch()
+    private let reporter: CommandReporter
+    /// The cluster connection; nil if the command needs no cluster.
+    private let context: DataCommandContext?
+    private let existing: DataCommandContext.Table?
+    private let stopwatch = Stopwatch()
 
-    init(_ command: ParsedCommand, _ voice: Voice) throws(ClusterError) {
+    init(_ command: ParsedCommand, _ reporter: CommandReporter) throws(ClusterError) {
         for (one, other) in [
             ("--into", "--name"), ("--into", "--key"), ("--mapping", "--key"),
             ("--mapping", "--write-mapping"),
@@ -30,42 +30,42 @@ struct ImportCommand {
             )
         }
         self.command = command
-        self.voice = voice
-        let isOnPaper = command.has("--dry-run") || command.has("--write-mapping")
-        let errand = isOnPaper && !command.has("--into") ? nil : try Errand(command, voice)
-        self.errand = errand
+        self.reporter = reporter
+        let isDryRun = command.has("--dry-run") || command.has("--write-mapping")
+        let context = isDryRun && !command.has("--into") ? nil : try DataCommandContext(command, reporter)
+        self.context = context
         self.existing = try command.value("--into").flatMap { name throws(ClusterError) in
-            try errand?.table(name)
+            try context?.table(name)
         }
     }
 
     func run() throws(ClusterError) -> Int32 {
-        var input = try Input(self.command.positionals[0], encoding: try self.command.encoding())
+        var input = try ImportInput(self.command.positionals[0], encoding: try self.command.encoding())
         input.from = self.command.value("--from")
         let (source, mapping) = try self.open(input)
         var json: JSONValue = [
             "table": .string(mapping.table), "format": .string(source.format.rawValue),
             "mapping": .string(mapping.yaml),
-            "warnings": .array(source.remarks.map { .string($0) }),
+            "warnings": .array(source.warnings.map { .string($0) }),
         ]
         if let path = self.command.value("--write-mapping") {
             try self.write(mapping, to: path)
             // As comments, they leave a mapping on standard output valid.
-            self.warn(source.remarks.map { "# " + $0 })
-            self.voice.result(json)
-            return ExitCode.done
+            self.warn(source.warnings.map { "# " + $0 })
+            self.reporter.printResult(json)
+            return ExitCode.success
         }
-        var load: TableLoad?
-        if let errand = self.errand, !self.command.has("--dry-run") {
-            load = try TableLoad(mapping, into: self.existing, errand)
+        var load: StagedImport?
+        if let context = self.context, !self.command.has("--dry-run") {
+            load = try StagedImport(mapping, into: self.existing, context)
         }
-        defer { load?.clear() }
-        self.introduce(input, source, mapping)
-        let shown = source.remarks
+        defer { load?.removeStagedItems() }
+        self.printPlan(input, source, mapping)
+        let shown = source.warnings
         let tally = try self.convert(source, mapping, load?.staging)
-        self.warn(source.remarks.filter { !shown.contains($0) })
-        json["warnings"] = .array(source.remarks.map { .string($0) })
-        self.voice.say(tally.text(self.voice.style))
+        self.warn(source.warnings.filter { !shown.contains($0) })
+        json["warnings"] = .array(source.warnings.map { .string($0) })
+        self.reporter.printText(tally.text(self.reporter.style))
         guard tally.items > 0 else {
             throw ClusterError(
                 tally.rows == 0
@@ -73,24 +73,24 @@ struct ImportCommand {
                 hint: "Nothing was imported."
             )
         }
-        var refused = 0
+        var rejected = 0
         if let load {
-            let job = try load.run(expecting: tally.rows - tally.refused)
-            refused = job.counts.refused
+            let job = try load.run(expecting: tally.rows - tally.rejected)
+            rejected = job.counts.refused
             json["region"] = .string(load.region)
-            json["refusedByTable"] = .integer(refused)
-            self.report(load, job, items: max(0, tally.items - refused))
+            json["refusedByTable"] = .integer(rejected)
+            self.report(load, job, items: max(0, tally.items - rejected))
         } else {
-            self.voice.say("\(Figures.count(tally.items, "item")) would be imported (dry run)")
+            self.reporter.printText("\(DisplayFormat.count(tally.items, "item")) would be imported (dry run)")
         }
-        json["items"] = .integer(max(0, tally.items - refused))
-        json["elapsedMs"] = self.watch.milliseconds
-        self.voice.result(json.adding(tally.json))
-        return tally.items == tally.rows && refused == 0 ? ExitCode.done : ExitCode.undecided
+        json["items"] = .integer(max(0, tally.items - rejected))
+        json["elapsedMs"] = self.stopwatch.milliseconds
+        self.reporter.printResult(json.adding(tally.json))
+        return tally.items == tally.rows && rejected == 0 ? ExitCode.success : ExitCode.inconclusive
     }
 
     /// Reads the file's columns, and maps them to attributes.
-    private func open(_ input: Input) throws(ClusterError) -> (any Source, Mapping) {
+    private func open(_ input: ImportInput) throws(ClusterError) -> (any ImportSource, ImportMapping) {
         var options = try CSVOptions(self.command)
         let source = try self.source(input, options)
         do { return (source, try self.mapping(for: source)) } catch {
@@ -104,7 +104,7 @@ struct ImportCommand {
         }
     }
 
-    private func source(_ input: Input, _ options: CSVOptions) throws(ClusterError) -> any Source {
+    private func source(_ input: ImportInput, _ options: CSVOptions) throws(ClusterError) -> any ImportSource {
         let word = self.command.value("--format")
         guard
             let format = word == nil ? try FileFormat(of: input) : FileFormat(rawValue: word ?? "")
@@ -126,15 +126,15 @@ struct ImportCommand {
                 hint: "To choose tables of a database, edit its mapping: --write-mapping FILE"
             )
         }
-        self.voice.progress("scanning \(input.name)")
+        self.reporter.showProgress("scanning \(input.name)")
         let source = try format.source(input, csv: options)
         guard source.relations.contains(where: { !$0.columns.isEmpty }) else {
             var reason = ""
             try source.read { row in
-                if case .failure(let refusal) = row.cells {
-                    let found = refusal.found.isEmpty ? "" : " (\(refusal.found.prefix(200)))"
+                if case .failure(let rejection) = row.cells {
+                    let found = rejection.found.isEmpty ? "" : " (\(rejection.found.prefix(200)))"
                     reason =
-                        "; its first row: " + Escape.terminal(refusal.reason + found, max: .max)
+                        "; its first row: " + Escape.terminal(rejection.reason + found, max: .max)
                 }
                 return false
             }
@@ -146,10 +146,10 @@ struct ImportCommand {
         return source
     }
 
-    private func mapping(for source: any Source) throws(ClusterError) -> Mapping {
-        let existing = self.existing.map { Mapping(described: $0.json) }
+    private func mapping(for source: any ImportSource) throws(ClusterError) -> ImportMapping {
+        let existing = self.existing.map { ImportMapping(described: $0.json) }
         guard let path = self.command.value("--mapping") else {
-            if let existing { return try Proposal(source).mapping(into: existing) }
+            if let existing { return try MappingProposer(source).mapping(into: existing) }
             let key = (self.command.value("--key") ?? "").split(separator: ",").map(String.init)
             guard key.count <= 2, Set(key).count == key.count else {
                 throw ClusterError(
@@ -157,16 +157,16 @@ struct ImportCommand {
                     hint: "For example: artist,title"
                 )
             }
-            return try Proposal(source).mapping(table: try self.tableName(), key: key)
+            return try MappingProposer(source).mapping(table: try self.tableName(), key: key)
         }
         let bytes = try TextFile.read(path, limit: InputLimit("a mapping", mebibytes: 1)).bytes
-        var mapping = try Mapping(yaml: bytes, path: path, for: source)
+        var mapping = try ImportMapping(yaml: bytes, path: path, for: source)
         mapping.table = self.command.value("--name") ?? existing?.table ?? mapping.table
         guard let existing else { return mapping }
         guard existing.key == mapping.key else {
             throw ClusterError(
-                "the key of \(existing.table) is \(Mapping.text(of: existing.key)), not "
-                    + Mapping.text(of: mapping.key),
+                "the key of \(existing.table) is \(ImportMapping.text(of: existing.key)), not "
+                    + ImportMapping.text(of: mapping.key),
                 hint: "Change it in \(path), or import into a new table."
             )
         }
@@ -183,11 +183,11 @@ struct ImportCommand {
             )
         }
         let file = self.command.positionals[0].split(separator: "/").last
-        return Proposal.tableName(String(file?.split(separator: ".").first ?? "imported"))
+        return MappingProposer.tableName(String(file?.split(separator: ".").first ?? "imported"))
     }
 
-    private func write(_ mapping: Mapping, to path: String) throws(ClusterError) {
-        guard path != "-" else { return self.voice.say(mapping.yaml) }
+    private func write(_ mapping: ImportMapping, to path: String) throws(ClusterError) {
+        guard path != "-" else { return self.reporter.printText(mapping.yaml) }
         guard Files.size(path) == 0 else {
             throw ClusterError(
                 "\(path) already exists",
@@ -206,51 +206,51 @@ struct ImportCommand {
             + CSVOptions.switches.filter { self.command.has($0) }
         let line =
             ["atoll", "table", "import", self.command.positionals[0], "--mapping", path] + options
-        self.voice.say(
+        self.reporter.printText(
             "wrote \(path), and imported nothing\n  edit it, then: "
                 + line.map(Escape.shell).joined(separator: " ")
         )
     }
 
-    private func introduce(_ input: Input, _ source: any Source, _ mapping: Mapping) {
-        let start = "\(input.name) is \(source.format.title), \(Figures.bytes(UInt64(input.bytes)))"
-        var remarks = source.remarks
+    private func printPlan(_ input: ImportInput, _ source: any ImportSource, _ mapping: ImportMapping) {
+        let start = "\(input.name) is \(source.format.title), \(DisplayFormat.bytes(UInt64(input.bytes)))"
+        var warnings = source.warnings
         if let path = self.command.value("--mapping") {
-            self.voice.say("\(start); using the mapping in \(path)")
+            self.reporter.printText("\(start); using the mapping in \(path)")
             let left = source.relations.map(\.name).filter { name in
                 !mapping.rules.contains { $0.relation == name }
             }
-            if !left.isEmpty { remarks.append("the mapping omits " + left.joined(separator: ", ")) }
+            if !left.isEmpty { warnings.append("the mapping omits " + left.joined(separator: ", ")) }
         } else {
-            self.voice.say("\(start); using this mapping (to change it: --write-mapping FILE)")
-            self.voice.say(mapping.yaml.split(separator: "\n").map { "  \($0)\n" }.joined())
+            self.reporter.printText("\(start); using this mapping (to change it: --write-mapping FILE)")
+            self.reporter.printText(mapping.yaml.split(separator: "\n").map { "  \($0)\n" }.joined())
         }
-        self.warn(remarks)
+        self.warn(warnings)
     }
 
-    private func warn(_ remarks: [String]) {
-        for remark in remarks {
-            self.voice.say(self.voice.style.yellow(Escape.terminal(remark, max: .max)))
+    private func warn(_ warnings: [String]) {
+        for warning in warnings {
+            self.reporter.printText(self.reporter.style.yellow(Escape.terminal(warning, max: .max)))
         }
     }
 
     /// Reads every row, and stages the items as lines of DynamoDB JSON.
     private func convert(
-        _ source: any Source,
-        _ mapping: Mapping,
-        _ staging: Staging?
-    ) throws(ClusterError) -> Tally {
-        let converter = Converter(mapping, for: source)
-        var (tally, lines, seen) = (Tally(source), [UInt8](), 0)
-        let watch = Stopwatch()
+        _ source: any ImportSource,
+        _ mapping: ImportMapping,
+        _ staging: BucketStagingArea?
+    ) throws(ClusterError) -> ImportTally {
+        let converter = RowConverter(mapping, for: source)
+        var (tally, lines, seen) = (ImportTally(source), [UInt8](), 0)
+        let stopwatch = Stopwatch()
         try source.read { row throws(ClusterError) in
-            guard converter.takes(row.relation) else { return true }
+            guard converter.hasRule(for: row.relation) else { return true }
             seen += 1
             if seen.isMultiple(of: 256) {
                 try Interrupt.check()
-                self.voice.progress("reading: \(seen) rows, \(watch.text(seen))")
+                self.reporter.showProgress("reading: \(seen) rows, \(stopwatch.text(seen))")
             }
-            guard let item = tally.take(row, converter), let staging else { return true }
+            guard let item = tally.convertAndCount(row, with: converter), let staging else { return true }
             ExportFormat.json.append(item, to: &lines)
             if lines.count >= Self.objectBytes {
                 try staging.add(lines)
@@ -262,19 +262,19 @@ struct ImportCommand {
         return tally
     }
 
-    private func report(_ load: TableLoad, _ job: BackupList.Job, items: Int) {
-        let refused = job.counts.refused
-        if refused > 0 {
+    private func report(_ load: StagedImport, _ job: BackupList.Job, items: Int) {
+        let rejected = job.counts.refused
+        if rejected > 0 {
             let first = job.result?.list("refusals").first?.text("message") ?? ""
-            self.voice.say(
-                "the table rejected \(refused) more, such as: " + Escape.terminal(first, max: .max)
+            self.reporter.printText(
+                "the table rejected \(rejected) more, such as: " + Escape.terminal(first, max: .max)
             )
         }
-        self.voice.say(
-            "\(self.voice.style.bold(load.name)) in \(load.region): "
-                + Figures.count(items, "item") + (self.existing == nil ? "" : " written")
-                + ", \(self.watch.text(items))\n  to query it: "
-                + load.errand.look(at: load.name, in: load.region)
+        self.reporter.printText(
+            "\(self.reporter.style.bold(load.name)) in \(load.region): "
+                + DisplayFormat.count(items, "item") + (self.existing == nil ? "" : " written")
+                + ", \(self.stopwatch.text(items))\n  to query it: "
+                + load.context.selectCommand(for: load.name, in: load.region)
         )
     }
 }

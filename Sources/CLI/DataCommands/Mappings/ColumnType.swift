@@ -2,21 +2,21 @@ import DataModel
 import JSON
 import Primitives
 
-/// What the values of a column become.
+/// The attribute type to which a column's values are converted.
 public enum ColumnType: String, CaseIterable, Sendable {
     case string, number, boolean, binary
-    /// A text that holds JSON becomes what that says: maps, lists and the rest.
+    /// Text is parsed as JSON into maps, lists and scalars.
     case json
     /// A list, map or set as the DynamoDB console exports it; other text stays a string.
     case dynamoDBJSON = "dynamodb-json"
     /// A list of strings or of numbers, or its JSON, becomes a set.
     case set
-    /// What it is in the file.
+    /// The value keeps the type that it has in the file.
     case any
-    /// Nothing; templates can still name the column.
+    /// The column is omitted, but templates can still use it.
     case skip
 
-    /// By the first word of a type of SQL, in capitals; nil where that does not tell.
+    /// Maps the uppercase first word of an SQL type; nil if it is unknown.
     init?(declared name: String) {
         switch name {
         case "INT", "INTEGER", "TINYINT", "SMALLINT", "MEDIUMINT", "BIGINT", "INT2", "INT4", "INT8",
@@ -41,37 +41,37 @@ public enum ColumnType: String, CaseIterable, Sendable {
         [.string: .string, .number: .number, .binary: .binary][self]
     }
 
-    /// Nil for what is no attribute.
-    func converted(_ value: AttributeValue) throws(Refusal) -> AttributeValue? {
+    /// Converts a value; nil if the attribute should be omitted.
+    func converted(_ value: AttributeValue) throws(RowRejection) -> AttributeValue? {
         switch (self, value) {
         case (.skip, _): return nil
         case (.string, .string(let text)), (.any, .string(let text)), (.string, .binary(let text)):
             guard text.allSatisfy({ $0 < 0x80 }) || String(validating: text, as: UTF8.self) != nil
-            else { throw Refusal("not UTF-8 text") }
+            else { throw RowRejection("not UTF-8 text") }
             return .string(text)
         case (.any, _), (_, .null), (.number, .number), (.boolean, .bool), (.binary, .binary),
             (.set, .stringSet), (.set, .numberSet), (.set, .binarySet):
             return value
         case (.string, _):
-            return .string(Template.text(of: value) ?? value.plain.serialized())
+            return .string(ColumnTemplate.text(of: value) ?? value.plain.serialized())
         case (_, .string([])): return nil
         case (.number, .string(let text)):
             let digits = CSVValue.trimmed(text[...])
             return digits.isEmpty ? nil : try .number(written: Array(digits))
         case (.number, .bool(let isTrue)): return isTrue ? 1 : 0
         case (.boolean, _):
-            let word = String(utf8: Template.text(of: value)?.prefix(20) ?? []).lowercased()
-            // The last two of each are a bit of MySQL.
+            let word = String(utf8: ColumnTemplate.text(of: value)?.prefix(20) ?? []).lowercased()
+            // The last two of each list are MySQL `BIT` values.
             if ["true", "t", "yes", "y", "1", "01", "\u{1}"].contains(word) { return true }
             if ["false", "f", "no", "n", "0", "00", "\0"].contains(word) { return false }
-            throw Refusal("neither true nor false", found: word)
+            throw RowRejection("neither true nor false", found: word)
         case (.binary, .string(let text)):
             let bytes = try? text.withUnsafeBytes { try Base64.decode($0) }
-            guard let bytes else { throw Refusal("not base64") }
+            guard let bytes else { throw RowRejection("not base64") }
             return .binary(bytes)
         case (.json, .string(let text)), (.set, .string(let text)):
             guard let json = try? JSONValue(parsing: text) else {
-                throw Refusal("not JSON", found: String(utf8: text.prefix(60)))
+                throw RowRejection("not JSON", found: String(utf8: text.prefix(60)))
             }
             let parsed = try AttributeValue(plain: json)
             return self == .json ? parsed : try Self.set(of: parsed)
@@ -79,19 +79,19 @@ public enum ColumnType: String, CaseIterable, Sendable {
         case (.json, _), (.dynamoDBJSON, _): return value
         case (.set, _): return try Self.set(of: value)
         case (.number, _), (.binary, _):
-            throw Refusal("not of type \(self.rawValue)", found: value.type.code)
+            throw RowRejection("not of type \(self.rawValue)", found: value.type.code)
         }
     }
 
-    /// Nil for an empty list: no set is empty.
-    private static func set(of value: AttributeValue) throws(Refusal) -> AttributeValue? {
-        guard case .list(let elements) = value else { throw Refusal("not a list") }
+    /// Converts a list to a set; nil for an empty list, since sets cannot be empty.
+    private static func set(of value: AttributeValue) throws(RowRejection) -> AttributeValue? {
+        guard case .list(let elements) = value else { throw RowRejection("not a list") }
         var (strings, numbers) = (Set<[UInt8]>(), Set<DecimalNumber>())
         for element in elements {
             switch element {
             case .string(let text) where numbers.isEmpty: strings.insert(text)
             case .number(let number) where strings.isEmpty: numbers.insert(number)
-            default: throw Refusal("neither a list of strings nor one of numbers")
+            default: throw RowRejection("neither a list of strings nor one of numbers")
             }
         }
         if !strings.isEmpty { return .stringSet(AttributeValue.canonical(Array(strings))) }

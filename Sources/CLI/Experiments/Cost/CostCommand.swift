@@ -5,10 +5,10 @@ import Pricing
 import Topology
 import UserText
 
-/// `atoll cost`: what the traffic of the running cluster, or of a kept run, would cost a month.
+/// `atoll cost`: estimates the monthly cost of a running cluster's or a saved run's traffic.
 public struct CostCommand {
-    public static let all = CommandSpec.all(
-        in: """
+    public static let all = CommandSpec.parse(
+        """
             cost: estimate the monthly AWS cost of the traffic, and compare capacity modes
             [RUN]: an experiment or run, such as lose-a-region-3 (default: the running cluster)
             --since DURATION: period to price, even if idle (default: first to last request)
@@ -33,8 +33,8 @@ public struct CostCommand {
     private func run() throws -> Int32 {
         let request = try self.request()
         let prices = try self.prices()
-        let (name, json) = try self.command.positional(0).map(Self.kept) ?? self.ask(request)
-        guard let observation = Observation(json) else {
+        let (name, json) = try self.command.positional(0).map(Self.recordedTraffic) ?? self.fetchTraffic(request)
+        guard let observation = UsageObservation(json) else {
             throw ClusterError("the traffic of \(name) cannot be read", hint: "")
         }
         let bill = Bill(observation, prices)
@@ -43,7 +43,7 @@ public struct CostCommand {
         } else {
             self.console.print(CostView(bill, of: name, self.console.style).text)
         }
-        return ExitCode.done
+        return ExitCode.success
     }
 
     private func request() throws(UsageError) -> SupervisorAPI.TrafficRequest {
@@ -65,7 +65,7 @@ public struct CostCommand {
         return .init { ($0.idle, $0.lastMs) = ("1", span / 1_000_000) }
     }
 
-    /// Later files go over earlier ones, and all over the built-in prices.
+    /// Loads the prices; later files override earlier ones and the built-in list.
     private func prices() throws(ClusterError) -> PriceList {
         var list = PriceList.builtIn
         for path in self.command.values("--prices") {
@@ -73,7 +73,7 @@ public struct CostCommand {
                 "Use AWS's offer file for AmazonDynamoDB, or a JSON file with the key regions."
             let file = try TextFile.read(path, limit: Self.priceLimit)
             do throws(PriceFileError) {
-                list = try PriceList(file: file.bytes).over(list)
+                list = try PriceList(file: file.bytes).overriding(list)
             } catch {
                 // A syntax error has a line and a column.
                 do { _ = try file.json() } catch {
@@ -85,7 +85,7 @@ public struct CostCommand {
         return list
     }
 
-    private func ask(
+    private func fetchTraffic(
         _ request: SupervisorAPI.TrafficRequest
     ) throws(ClusterError) -> (name: String, json: JSONValue) {
         let cluster: ClusterState
@@ -102,10 +102,10 @@ public struct CostCommand {
         return (cluster.name, reply.json)
     }
 
-    private static func kept(_ word: String) throws(ClusterError) -> (name: String, json: JSONValue)
+    private static func recordedTraffic(_ word: String) throws(ClusterError) -> (name: String, json: JSONValue)
     {
         guard let run = RunDirectory.latest(word, where: { Files.exists($0.traffic) }) else {
-            guard RunDirectory.latest(word) != nil else { throw RunDirectory.lack(of: word) }
+            guard RunDirectory.latest(word) != nil else { throw RunDirectory.notFoundError(for: word) }
             throw ClusterError(
                 "\(word) has no recorded traffic",
                 hint: "Only runs on real processes record traffic; simulated runs do not."

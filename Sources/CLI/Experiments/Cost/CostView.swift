@@ -1,7 +1,7 @@
 import CommandKit
 import Pricing
 
-/// `atoll cost` for people: the bill, what else each table could cost, and how far to believe it.
+/// Renders `atoll cost`: the bill, the alternatives for each table, and the caveats.
 struct CostView {
     private let bill: Bill
     private let name: String
@@ -9,7 +9,8 @@ struct CostView {
     /// How many tables have each name.
     private let nameCounts: [String: Int]
 
-    /// Rounds of counting are a second apart.
+    /// The observation length below which rates are approximate, since counters are sampled each
+    /// second.
     private static let roughSeconds = 60.0
 
     init(_ bill: Bill, of name: String, _ style: TextStyle) {
@@ -23,13 +24,13 @@ struct CostView {
         guard !self.bill.tables.isEmpty else {
             return "\(self.name) has no tables to pay for\n" + self.gaps + self.caches
         }
-        guard !self.bill.observation.isBlank else {
+        guard !self.bill.observation.hasNoData else {
             return "\(self.name): the monthly cost is unknown because no request was observed\n"
                 + self.gaps
                 + "  Send some requests, or price a cluster's idle time: atoll cost --since "
                 + "1m\n"
         }
-        let verdicts = self.bill.tables.map(self.verdict).joined()
+        let verdicts = self.bill.tables.map(self.recommendation).joined()
         return [self.headline, self.lines, self.alternatives, verdicts, self.caches, self.notes]
             .filter { !$0.isEmpty }.joined(separator: "\n")
     }
@@ -39,9 +40,9 @@ struct CostView {
         var text =
             "\(self.style.bold(self.name)): \(self.style.bold(self.bill.total.text)) a month, "
         text += "extrapolated to 730 hours from the \(Self.time(seen.seconds)) observed\n"
-        if seen.standsFor != 1 {
+        if seen.scaleFactor != 1 {
             text +=
-                "  the cluster is scaled down: each request stands for \(seen.standsFor.figure); "
+                "  the cluster is scaled down: each request stands for \(seen.scaleFactor.displayText); "
             text += "storage and GetRecords calls are not scaled\n"
         }
         if seen.seconds < Self.roughSeconds {
@@ -63,7 +64,7 @@ struct CostView {
                 "table", "region", "class", "RCU/s", "WCU/s", "reads", "writes", "replicated",
                 "storage", "streams", "month",
             ],
-            conceding: [.drop("class"), .drop("RCU/s"), .drop("WCU/s"), .shorten("table", to: 12)]
+            shrinking: [.drop("class"), .drop("RCU/s"), .drop("WCU/s"), .shorten("table", to: 12)]
         )
         for line in self.bill.tables.flatMap(\.lines) {
             let resource = line.resource
@@ -72,12 +73,12 @@ struct CostView {
                 line.reads, line.writes, line.replicatedWrites, line.storage, line.streams,
                 line.total,
             ]
-            table.row(
+            table.addRow(
                 [
                     .plain(name + (resource.isDeleted ? " (deleted)" : "")),
                     .plain(resource.name.region), .plain(resource.tableClass.text),
-                    .number(line.average?.reads.figure ?? "?"),
-                    .number(line.average?.writes.figure ?? "?"),
+                    .number(line.average?.reads.displayText ?? "?"),
+                    .number(line.average?.writes.displayText ?? "?"),
                 ] + amounts.map { .number($0 == .zero ? "–" : $0.text) }
             )
         }
@@ -91,7 +92,7 @@ struct CostView {
         for bill in self.bill.tables {
             for tableClass in StorageClass.allCases {
                 let isSet = bill.lines.allSatisfy { $0.resource.tableClass == tableClass }
-                let cells = Plan.allCases.map { plan -> TableCell in
+                let cells = CapacityPlan.allCases.map { plan -> TableCell in
                     let found = bill.alternatives.first {
                         ($0.plan, $0.tableClass) == (plan, tableClass)
                     }
@@ -99,19 +100,19 @@ struct CostView {
                     return .number(found.map { mark + $0.total.text } ?? "–")
                 }
                 let name = tableClass == .standard ? self.title(of: bill) : ""
-                table.row([.plain(name), .plain(tableClass.text)] + cells)
+                table.addRow([.plain(name), .plain(tableClass.text)] + cells)
             }
         }
         return table.rendered(self.style)
     }
 
-    /// With its region where there are several tables of its name.
+    /// Returns a table's name, with its region if the name is ambiguous.
     private func title(of table: TableBill) -> String {
         let hasNamesake = self.nameCounts[table.name, default: 0] > 1
         return table.name + (hasNamesake ? " in \(table.lines[0].resource.name.region)" : "")
     }
 
-    private func verdict(_ table: TableBill) -> String {
+    private func recommendation(_ table: TableBill) -> String {
         guard let point = table.breakEvens.last else { return "" }
         let capacity =
             point.plan == .provisionedAsSet ? "its capacity" : "the capacity for its peak"
@@ -119,7 +120,7 @@ struct CostView {
         text += " is cheaper. It uses \(Self.percent(point.utilisation)) of \(capacity), "
         text += "and provisioned breaks even at \(Self.percent(point.threshold))"
         if let rate = point.rate {
-            text += ":\n  at \(rate.reads.figure) read and \(rate.writes.figure) write units "
+            text += ":\n  at \(rate.reads.displayText) read and \(rate.writes.displayText) write units "
             text += "per second, across all replicas and indexes"
         }
         text += ".\n"
@@ -128,58 +129,58 @@ struct CostView {
                 "  Its peak is above its capacity: DynamoDB may throttle it.\n"
             )
         }
-        if let gigabytes = table.infrequentAccessFrom, gigabytes > 0 {
-            text += "  Standard-IA is cheaper above \(gigabytes.figure) GB per region.\n"
+        if let gigabytes = table.infrequentAccessBreakEven, gigabytes > 0 {
+            text += "  Standard-IA is cheaper above \(gigabytes.displayText) GB per region.\n"
         }
         return text
     }
 
     // MARK: DAX
 
-    /// Of regions without DAX those where it could pay, or else the one that comes closest.
+    /// The existing DAX clusters, plus hypothetical ones that could pay off, or else the closest.
     private var shownCaches: [CacheBill] {
-        let assumed = self.bill.caches.filter { $0.isAssumed && $0.paysFromShare != nil }
-            .sorted { $0.paysFromShare ?? 0 < $1.paysFromShare ?? 0 }
-        let paying = assumed.count { $0.paysFromShare ?? 0 <= 1 }
+        let assumed = self.bill.caches.filter { $0.isAssumed && $0.breakEvenHitRatio != nil }
+            .sorted { $0.breakEvenHitRatio ?? 0 < $1.breakEvenHitRatio ?? 0 }
+        let paying = assumed.count { $0.breakEvenHitRatio ?? 0 <= 1 }
         return self.bill.caches.filter { !$0.isAssumed } + assumed.prefix(max(1, paying))
     }
 
     private var caches: String {
-        self.shownCaches.map { $0.isAssumed ? self.prospect($0) : self.balance($0) }.joined()
+        self.shownCaches.map { $0.isAssumed ? self.potentialDaxSavings($0) : self.actualDaxSavings($0) }.joined()
     }
 
-    private func balance(_ cache: CacheBill) -> String {
-        let cost = "\(cache.cost.text) for \(Figures.count(cache.nodes, "node"))"
+    private func actualDaxSavings(_ cache: CacheBill) -> String {
+        let cost = "\(cache.cost.text) for \(DisplayFormat.count(cache.nodes, "node"))"
         guard cache.readUnits > 0 else { return "DAX in \(cache.region): \(cost), and no reads.\n" }
         var text = "DAX in \(cache.region)"
-        if (cache.cost + cache.saved).isWhole {
+        if (cache.cost + cache.saved).isComplete {
             text +=
                 cache.saved.dollars > cache.cost.dollars ? " saves money" : " does not save money"
         }
         text += ": \(cost), included in the total; its hits save \(cache.saved.text).\n"
-        guard let from = cache.paysFrom else { return text }
+        guard let from = cache.breakEvenRate else { return text }
         return text
-            + "  Hits serve \(cache.hitUnits.figure) of \(cache.readUnits.figure) read units per "
-            + "second; break-even is \(from.figure).\n"
+            + "  Hits serve \(cache.hitUnits.displayText) of \(cache.readUnits.displayText) read units per "
+            + "second; break-even is \(from.displayText).\n"
     }
 
-    private func prospect(_ cache: CacheBill) -> String {
-        guard let from = cache.paysFrom, let share = cache.paysFromShare else { return "" }
+    private func potentialDaxSavings(_ cache: CacheBill) -> String {
+        guard let from = cache.breakEvenRate, let share = cache.breakEvenHitRatio else { return "" }
         let verdict = share <= 1 ? "could save money" : "would not save money"
         let rate = share <= 1 ? ": a hit rate of \(Self.percent(share)) or more" : ""
         return "DAX in \(cache.region) \(verdict): \(cache.cost.text) for \(cache.nodes) nodes; it "
             + "would save \(cache.savedAtMost.text) at most, if every read were an "
-            + "eventually consistent hit.\n  To break even, hits must serve \(from.figure) "
-            + "read units per second (the tables use \(cache.readUnits.figure))\(rate).\n"
+            + "eventually consistent hit.\n  To break even, hits must serve \(from.displayText) "
+            + "read units per second (the tables use \(cache.readUnits.displayText))\(rate).\n"
     }
 
     // MARK: Notes
 
     private var notes: String {
         let all = self.bill.tables.flatMap { [$0.total] + $0.alternatives.map(\.total) }
-            .reduce(self.shownCaches.map(\.cost).reduce(Amount.zero, +), +)
-        var lines = self.bill.origins.enumerated().map { place, origin in
-            (place == 0 ? "Prices as of " : "Fallback prices as of ")
+            .reduce(self.shownCaches.map(\.cost).reduce(CostAmount.zero, +), +)
+        var lines = self.bill.origins.enumerated().map { index, origin in
+            (index == 0 ? "Prices as of " : "Fallback prices as of ")
                 + "\(origin.date): \(origin.source)."
         }
         lines.append(
@@ -193,7 +194,7 @@ struct CostView {
             )
         }
         if all.isUnchecked { lines.append("~ includes a price that is unverified or undated.") }
-        if all.isUncounted {
+        if all.hasUnknownQuantity {
             lines.append("≥ and ? exclude the size of a partition that has no leader.")
         }
         let text = lines.map { self.style.dim($0) + "\n" }.joined()
@@ -203,25 +204,25 @@ struct CostView {
     }
 
     private static func time(_ seconds: Double) -> String {
-        Figures.duration(UInt64(min(seconds, 1e9) * 1e9))
+        DisplayFormat.duration(UInt64(min(seconds, 1e9) * 1e9))
     }
 
-    private static func percent(_ share: Double) -> String { (share * 100).figure + " %" }
+    private static func percent(_ share: Double) -> String { (share * 100).displayText + " %" }
 }
 
-extension Amount {
-    /// `$1,234.50`, behind a sign where it is less than certain.
+extension CostAmount {
+    /// The amount as `$1,234.50`, prefixed with `≥` or `~` if it is uncertain.
     fileprivate var text: String {
-        guard self.isWhole || self.dollars > 0 else { return "?" }
-        let sign = (self.isWhole ? "" : "≥") + (self.isUnchecked ? "~" : "")
-        guard self.dollars >= 0.005 || self.dollars == 0 || !self.isWhole else { return "<$0.01" }
+        guard self.isComplete || self.dollars > 0 else { return "?" }
+        let sign = (self.isComplete ? "" : "≥") + (self.isUnchecked ? "~" : "")
+        guard self.dollars >= 0.005 || self.dollars == 0 || !self.isComplete else { return "<$0.01" }
         return sign + "$" + self.dollars.text(decimals: 2)
     }
 }
 
 extension Double {
-    /// With a decimal where that tells something.
-    fileprivate var figure: String {
+    /// The number for display, with one decimal if it is below 100.
+    fileprivate var displayText: String {
         if self > 0, self < 0.05 { return "<0.1" }
         let text = self.text(decimals: self < 100 ? 1 : 0)
         return text.hasSuffix(".0") ? String(text.dropLast(2)) : text
@@ -233,6 +234,6 @@ extension Double {
             return "\(self)"
         }
         let fraction = String(whole % scale + scale).dropFirst()
-        return Figures.grouped(whole / scale) + (decimals > 0 ? "." + fraction : "")
+        return DisplayFormat.grouped(whole / scale) + (decimals > 0 ? "." + fraction : "")
     }
 }

@@ -3,14 +3,14 @@ import TableTemplates
 import Topology
 import YAML
 
-/// How the regions of a global table keep each other up to date.
+/// The consistency mode of a global table.
 public enum Consistency: String, CaseIterable, Sendable {
-    /// A region answers by itself, and tells the others afterwards.
+    /// MREC: a region responds on its own and replicates afterwards.
     case eventual
-    /// A write is answered when a second region has it.
+    /// MRSC: a write is acknowledged once a second region has it.
     case strong
 
-    /// What a file's `consistency` and `--consistency` may say.
+    /// The values of the key `consistency` and of `--consistency`.
     enum Choice: String, CaseIterable, Sendable {
         case eventual, strong, both
 
@@ -23,8 +23,8 @@ public enum Consistency: String, CaseIterable, Sendable {
 extension ExperimentPlan {
     var isStrong: Bool { self.consistency == .strong }
 
-    /// The same on one kind of table, with what is expected of that kind.
-    func on(_ kind: Consistency) -> ExperimentPlan {
+    /// Returns this plan for one consistency mode, including that mode's expectations.
+    func with(consistency kind: Consistency) -> ExperimentPlan {
         var plan = self
         plan.consistency = self.consistency.map { _ in kind == .strong ? .strong : .eventual }
         plan.expectations += self.expectationsByKind[kind] ?? []
@@ -32,8 +32,8 @@ extension ExperimentPlan {
         return plan
     }
 
-    /// Why its tables cannot be strong; nil when they can.
-    var obstacleToStrength: String? {
+    /// The reason that the experiment's tables cannot use MRSC, if any.
+    var mrscBlocker: String? {
         let regions = self.topology.regions.map(\.name)
         guard regions.count == 3 else {
             return "an MRSC table needs exactly three regions, but the experiment has "
@@ -51,8 +51,8 @@ extension ExperimentPlan {
         }
     }
 
-    /// A table as this experiment has it.
-    func shaped(_ table: TableDescription) -> TableDescription {
+    /// Returns a table with this experiment's consistency mode and witness.
+    func applyingConsistency(to table: TableCreationPlan) -> TableCreationPlan {
         var table = table
         if self.consistency != nil { (table.isStrong, table.witness) = (false, nil) }
         guard self.isStrong else { return table }
@@ -65,17 +65,17 @@ extension ExperimentPlan {
 
 extension PlanReader {
     /// The keys `consistency` and `witness`.
-    mutating func readConsistency(_ fields: FileFields, into plan: inout ExperimentPlan) {
+    mutating func readConsistency(_ fields: YAMLFields, into plan: inout ExperimentPlan) {
         let node = fields["consistency"]
         plan.consistency = self.choice(node, of: "consistency", Consistency.Choice.self)
         if let line = fields["witness"]?.line,
             let name = self.text(fields["witness"], of: "witness", allowed: "a region"),
-            self.isRegion(name, among: plan.topology.regions.map(\.name), line)
+            self.checkRegion(name, among: plan.topology.regions.map(\.name), line: line)
         {
             plan.witness = name
             if node == nil { self.report(line, "witness requires consistency: strong") }
         }
-        if plan.consistency?.kinds.contains(.strong) == true, let why = plan.obstacleToStrength {
+        if plan.consistency?.kinds.contains(.strong) == true, let why = plan.mrscBlocker {
             self.report(node?.line, why)
         }
     }

@@ -45,7 +45,7 @@ struct ExpectationLine {
     /// The limit in nanoseconds, as a count or in parts per million; nil if it has another unit.
     ///
     /// Zero needs no unit.
-    func value(in unit: Figure.Unit) -> UInt64? {
+    func value(in unit: ExperimentMetric.Unit) -> UInt64? {
         guard self.limitText != "0" else { return 0 }
         return switch unit {
         case .time, .longTime: try? Quantity.duration(self.limitText)

@@ -23,57 +23,57 @@ struct ExpectationReader {
     func read(_ text: String) throws(LineError) -> Expectation {
         var comparison = try ExpectationLine(text, example: "lost = 0")
         var subject = try self.subject(comparison.subject)
-        if subject.figure == .converged,
+        if subject.metric == .converged,
             comparison.limit.dropFirst().suffix(2) == ["after", "heal"]
         {
             comparison.limit.removeLast(2)
         }
-        for unit in subject.figure.units {
+        for unit in subject.metric.units {
             guard let limit = comparison.value(in: unit) else { continue }
             subject.unit = unit
             return Expectation(text, subject, comparison.relation, limit)
         }
-        let forms = subject.figure.units.map(Self.example).joined(separator: " or ")
+        let forms = subject.metric.units.map(Self.example).joined(separator: " or ")
         throw LineError(
             message: "\(Self.quoted(comparison.limitText)) has the wrong unit for "
-                + "\(subject.figure.displayName); write \(forms)"
+                + "\(subject.metric.displayName); write \(forms)"
         )
     }
 
     private static func quoted(_ text: String) -> String { PlanReader.quoted(text) }
 
-    // MARK: The figure
+    // MARK: The metric
 
     /// `latency p99 of PutItem in us-east-1`.
-    private func subject(_ words: [String]) throws(LineError) -> Subject {
+    private func subject(_ words: [String]) throws(LineError) -> MetricSelector {
         var words = words
-        let figure = try self.figure(&words)
-        var subject = Subject(figure)
-        if figure == .alarm {
+        let metric = try self.parseMetric(&words)
+        var subject = MetricSelector(metric)
+        if metric == .alarm {
             subject.alarm = try self.alarm(words.isEmpty ? "" : words.removeFirst())
         }
         while let word = words.first {
             words.removeFirst()
-            if figure.hasPercentile, let percentile = Self.percentile(word) {
+            if metric.hasPercentile, let percentile = Self.percentile(word) {
                 subject.percentile = percentile
                 continue
             }
-            if [.unavailable, .degraded].contains(figure), word == "overall", subject.region == nil
+            if [.unavailable, .degraded].contains(metric), word == "overall", subject.region == nil
             {
                 subject.isOverall = true
                 continue
             }
             let value = words.first ?? ""
             switch word {
-            case "in" where figure.isOfRegions && !subject.isOverall:
+            case "in" where metric.isRegional && !subject.isOverall:
                 subject.region = try self.region(value)
-            case "from" where figure == .lag: subject.region = try self.region(value)
-            case "to" where figure == .lag: subject.destination = try self.region(value)
-            case "of" where figure == .latency: subject.kind = try Self.kind(value)
+            case "from" where metric == .lag: subject.region = try self.region(value)
+            case "to" where metric == .lag: subject.destination = try self.region(value)
+            case "of" where metric == .latency: subject.kind = try Self.kind(value)
             default:
                 throw LineError(
-                    message: "\(figure.displayName) does not accept \(Self.quoted(word)); write "
-                        + Self.forms(of: figure)
+                    message: "\(metric.displayName) does not accept \(Self.quoted(word)); write "
+                        + Self.forms(of: metric)
                 )
             }
             words.removeFirst()
@@ -81,28 +81,28 @@ struct ExpectationReader {
         return subject
     }
 
-    private func figure(_ words: inout [String]) throws(LineError) -> Figure {
+    private func parseMetric(_ words: inout [String]) throws(LineError) -> ExperimentMetric {
         for count in [3, 2, 1] where words.count >= count {
             let name = words.prefix(count).joined(separator: " ")
-            let standard = Figure.allCases.first { $0.displayName == name }
-            if let figure = standard ?? Figure(rawValue: name) {
+            let standard = ExperimentMetric.allCases.first { $0.displayName == name }
+            if let metric = standard ?? ExperimentMetric(rawValue: name) {
                 words.removeFirst(count)
-                return figure
+                return metric
             }
         }
-        let renamed = Figure.allCases.filter { $0.displayName != $0.rawValue }
-        let names = Figure.allCases.map(\.displayName) + renamed.map(\.rawValue)
+        let renamed = ExperimentMetric.allCases.filter { $0.displayName != $0.rawValue }
+        let names = ExperimentMetric.allCases.map(\.displayName) + renamed.map(\.rawValue)
         throw .unknown("metric", words.first ?? "", among: names, heading: "metrics are")
     }
 
-    private static func forms(of figure: Figure) -> String {
-        switch figure {
+    private static func forms(of metric: ExperimentMetric) -> String {
+        switch metric {
         case .latency: "latency p99 of GetItem in REGION < 50ms"
         case .unavailable: "unavailable in REGION, or unavailable overall"
         case .degraded: "degraded in REGION, or degraded overall"
         case .alarm: "alarm NAME > 10s"
         case .lag: "lag p99 from REGION to REGION < 1s"
-        default: figure.displayName + (figure.isOfRegions ? " in REGION" : " alone")
+        default: metric.displayName + (metric.isRegional ? " in REGION" : " alone")
         }
     }
 
@@ -129,7 +129,7 @@ struct ExpectationReader {
             self.alarms.isEmpty
             ? "; define alarms under the alarms key of the experiment file"
             : "; alarms are " + self.alarms.joined(separator: ", ")
-        let hint = Suggestion.clause(for: word, among: self.alarms, otherwise: list)
+        let hint = Suggestion.suffix(for: word, among: self.alarms, otherwise: list)
         throw LineError(message: "unknown alarm \(Self.quoted(word))\(hint)")
     }
 
@@ -141,7 +141,7 @@ struct ExpectationReader {
 
     // MARK: The limit
 
-    private static func example(_ unit: Figure.Unit) -> String {
+    private static func example(_ unit: ExperimentMetric.Unit) -> String {
         switch unit {
         case .time: "a duration such as 20s"
         case .longTime: "a duration such as 20h"

@@ -6,9 +6,9 @@ import Primitives
 import Topology
 import UserText
 
-/// Where experiments are looked for.
+/// The search path for experiments.
 struct ExperimentFiles {
-    /// The first one first.
+    /// The folders, in search order.
     var folders: [String]
 
     /// `scripts/experiments` below `$ATOLL_HOME`, then below the current directory, then built in.
@@ -18,18 +18,18 @@ struct ExperimentFiles {
         return ExperimentFiles(folders: folders + [BuiltInFiles.experiments])
     }
 
-    /// The file that a word means: itself when it is one, else the experiment of that name.
+    /// Resolves a path or an experiment's name to a file.
     func path(of word: String) throws(TopologyError) -> String {
         if Files.exists(word), !Files.isDirectory(word) { return word }
         let candidates = self.folders.map { "\($0)/\(word).yaml" }
         if let path = candidates.first(where: { Files.exists($0) }) { return path }
         let list = "; built-in experiments are " + self.names.joined(separator: ", ")
-        let hint = Suggestion.clause(for: word, among: self.names, otherwise: list)
-        let fault = TopologyFault(
+        let hint = Suggestion.suffix(for: word, among: self.names, otherwise: list)
+        let diagnostic = TopologyDiagnostic(
             path: word,
             message: "no such file or built-in experiment\(hint)"
         )
-        throw TopologyError(faults: [fault])
+        throw TopologyError(diagnostics: [diagnostic])
     }
 
     /// Reads an experiment or an FIS template as UTF-8 with LF line endings.
@@ -53,7 +53,7 @@ struct ExperimentFiles {
 }
 
 extension ExperimentPlan {
-    /// - Throws: every fault of the file at once.
+    /// Reads an experiment, and throws all of the file's errors together.
     static func read(_ path: String, time: TimeScale? = nil) throws(TopologyError) -> ExperimentPlan
     {
         try PlanReader.plan(try ExperimentFiles.bytes(of: path), path: path, time: time)
@@ -72,21 +72,21 @@ extension ExperimentPlan {
         // Late enough to show the busiest region, and early enough for a small test suite.
         plan.steps = [self.outageOfBusiest(seconds: 30)]
         plan.steps[0].request = 5
-        plan.expectations = self.ofPrograms
-        // A test suite says at its end what became of it.
+        plan.expectations = self.defaultProgramExpectations
+        // A test suite reports its result only when it exits.
         plan.waitsForProgram = true
         // A program that neither times out nor fails over would otherwise hang for all 30 s.
         plan.healsAtLimit = true
         return plan
     }
 
-    /// The same for a service with a probe, which runs until it is stopped.
+    /// The default experiment for a service with a probe, which runs until it is stopped.
     static func standardWithProbe() throws(TopologyError) -> ExperimentPlan {
         var plan = try self.standard()
         (plan.name, plan.title) = ("probed-outage", "The busiest region goes silent for 15 s")
         plan.steps = [self.outageOfBusiest(seconds: 15)]
         plan.steps[0].at = .seconds(3)
-        plan.expectations = self.ofServices
+        plan.expectations = self.defaultServiceExpectations
         (plan.waitsForProgram, plan.healsAtLimit) = (false, false)
         return plan
     }
@@ -105,26 +105,25 @@ extension ExperimentPlan {
     }
 
     /// The default expectations of a run with a probe.
-    static var ofServices: [Expectation] {
+    static var defaultServiceExpectations: [Expectation] {
         [
-            Expectation("lost = 0", Subject(.lost), .equal, 0),
-            Expectation("rto < 10s", Subject(.rto), .below, .seconds(10)),
+            Expectation("lost = 0", MetricSelector(.lost), .equal, 0),
+            Expectation("rto < 10s", MetricSelector(.rto), .below, .seconds(10)),
         ]
     }
 
-    /// What is expected of a program where nobody says; where a region does not answer for longer,
-    /// only one that leaves it can keep to this.
-    static var ofPrograms: [Expectation] {
-        let overall = Subject(.unavailable, isOverall: true)
+    /// The default expectations for a program, which must fail over to pass during a longer outage.
+    static var defaultProgramExpectations: [Expectation] {
+        let overall = MetricSelector(.unavailable, isOverall: true)
         return [Expectation("unavailable overall < 10s", overall, .below, .seconds(10))]
-            + self.ofServices
+            + self.defaultServiceExpectations
     }
 
-    /// Stands for the region that has been asked most when a step is due.
+    /// A placeholder for the region with the most requests when a step is due.
     static let busiest = "BUSIEST"
 
-    /// A step's text with what people read in its place.
-    static func naming(busiest region: String, in text: String) -> String {
+    /// Replaces the placeholder in a step's text with a region's name.
+    static func substituting(busiest region: String, in text: String) -> String {
         text.split(separator: " ").map { $0 == self.busiest ? region : String($0) }
             .joined(separator: " ")
     }

@@ -3,13 +3,13 @@ public import ExperimentMetrics
 public import Primitives
 import Topology
 
-/// An experiment as a file says it: a cluster, its use, what breaks when, and what is expected.
+/// An experiment: a cluster, its traffic, a schedule of faults, and expectations.
 public struct ExperimentPlan: Sendable {
-    /// What uses the cluster.
+    /// The source of the cluster's requests.
     public enum Traffic: Equatable, Sendable {
-        /// A line for a shell, as the file has it.
+        /// A shell command from the experiment file.
         case program(String)
-        /// The words behind `--`.
+        /// The arguments after `--`.
         case command([String])
         case load(LoadPlan)
     }
@@ -20,10 +20,10 @@ public struct ExperimentPlan: Sendable {
             case fault(FaultRequest?)
             /// A line for a shell.
             case run
-            /// Its faults become steps of their own as they come.
-            case template(TemplateFile)
+            /// An FIS template, whose faults are recorded as separate steps when they start.
+            case template(FISTemplateFile)
             case table(TableStep)
-            /// The load's clients that ask one region ask another one from now on.
+            /// Moves the load's clients from one region to another.
             case failOver(from: String, to: String)
             /// A routing control of the global endpoint is switched.
             case route(region: String, isOn: Bool)
@@ -33,12 +33,12 @@ public struct ExperimentPlan: Sendable {
 
         /// The time after the first request, or after ``request``; with a ``pause``, the earliest.
         public var at: Nanoseconds
-        /// As it was written.
+        /// The step as it was written.
         public var text: String
         public var action: Action
-        /// How long a fault lasts; zero for what is over at once, and for a lost region.
+        /// The fault's duration; zero for an instant action or a permanently lost region.
         public var duration: Nanoseconds = 0
-        /// It follows the step before it, so long after that one's end; nil when it has a time.
+        /// The delay after the previous step's end; nil if the step has its own time.
         public var pause: Nanoseconds?
         /// The item request, counted from 1, at which this step or the first of its chain begins.
         public var request: UInt64?
@@ -56,7 +56,7 @@ public struct ExperimentPlan: Sendable {
 
         var isFault: Bool { if case .fault = self.action { true } else { false } }
 
-        /// The region that the step takes down for good.
+        /// The region that the step takes down permanently.
         var lostRegion: String? {
             guard case .regionDown(let outage) = self.fault?.spec, self.duration == 0 else {
                 return nil
@@ -70,8 +70,8 @@ public struct ExperimentPlan: Sendable {
             if case .failOver(let from, let to) = self.action { (from, to) } else { nil }
         }
 
-        /// What a file calls steps of its kind.
-        var word: String {
+        /// The key that introduces this kind of step in a file.
+        var kindName: String {
             switch self.action {
             case .fault: "fault"
             case .run, .template: "run"
@@ -80,27 +80,27 @@ public struct ExperimentPlan: Sendable {
         }
     }
 
-    /// Names its runs.
+    /// The prefix of the names of its runs.
     public var name: String
     public var title: String
-    /// Where the file's own paths begin.
+    /// The base directory for the file's relative paths.
     var directory: String
     var topology: Topology
     /// The topology's text: a run keeps a copy.
     var topologyText: [UInt8]
     /// Files that describe tables.
     var tables: [String] = []
-    /// Of the table of a load, and of ``tables``; nil where nobody says, which is eventual.
+    /// The consistency mode of the load's table and of ``tables``; nil defaults to eventual.
     var consistency: Consistency.Choice?
     /// The region that only votes when tables are strong.
     var witness: String?
-    /// A line for a shell that makes ready; it is not judged.
+    /// A shell command that prepares the run and is not measured.
     var setup: String?
     public var traffic: Traffic?
     var probe: ProbePlan?
     /// The replication delay that the file or the command line put in place of the topology's.
     var chosenReplication: ReplicationDelay?
-    /// The run does not end before its program.
+    /// Whether the run waits for its program to exit.
     var waitsForProgram = false
     /// Whether faults are healed as soon as every limit on downtime has been exceeded.
     var healsAtLimit = false
@@ -111,7 +111,7 @@ public struct ExperimentPlan: Sendable {
     public var steps: [Step] = []
     var alarms: [PlannedAlarm] = []
     public var expectations: [Expectation] = []
-    /// More of them, each for one kind of table.
+    /// Additional expectations for each consistency mode.
     var expectationsByKind: [Consistency: [Expectation]] = [:]
 
     var time: TimeScale { self.topology.tables.time }
@@ -131,7 +131,7 @@ public struct ExperimentPlan: Sendable {
 
     /// The largest limit on the RTO; nil without one.
     var recoveryLimit: Nanoseconds? {
-        self.expectations.filter { $0.subject.figure == .rto }.map(\.limit).max()
+        self.expectations.filter { $0.subject.metric == .rto }.map(\.limit).max()
     }
 
     /// When the last fault is over.
@@ -151,46 +151,47 @@ public struct ExperimentPlan: Sendable {
     /// Whether clients go through a global endpoint.
     var isRouted: Bool { self.topology.routing != nil }
 
-    /// Whether it matters what functions of triggers got.
-    var asksForDeliveries: Bool {
-        self.expectations.contains { $0.subject.figure == .deliveredTwice }
+    /// Whether an expectation depends on deliveries to trigger functions.
+    var measuresDeliveries: Bool {
+        self.expectations.contains { $0.subject.metric == .deliveredTwice }
     }
 }
 
-/// Requests that Atoll makes itself, at rates that do not depend on the answers.
+/// An open-loop load that Atoll generates at fixed rates.
 public struct LoadPlan: Equatable, Sendable {
-    enum Items: String, CaseIterable {
-        /// Each region's clients write their own, again and again.
+    enum KeyDistribution: String, CaseIterable {
+        /// Each region's clients repeatedly write their own items.
         case own
-        /// Clients of all regions write the same.
+        /// The clients of all regions write the same items.
         case shared
-        /// Each write makes one, as orders do: so no later write mends what is wrong with it.
+        /// Each write creates an item, so no later write can mask its loss.
         case new
     }
 
-    /// Requests a second, by the region that is asked.
+    /// The requests per second for each region.
     var rates: [(region: String, perSecond: Int)]
-    /// In hundredths.
+    /// The percentage of requests that are reads.
     var reads = 50
-    /// Reads say `ConsistentRead`.
+    /// Whether reads set `ConsistentRead`.
     var readsStrongly = false
-    /// Requests that open a connection of their own, likewise.
+    /// The percentage of requests that open a new connection.
     var reconnects = 0
-    var items = Items.own
-    /// How many items are shared; nil for one for each request of a second.
+    var items = KeyDistribution.own
+    /// The number of shared items; nil uses the total request rate.
     var keys: Int?
-    /// The regions whose clients write, wherever they have gone; nil for all.
+    /// The home regions of the clients that write, even after a failover; nil for all.
     var writers: [String]?
     /// The regions whose streams call a function with what is written.
     var triggers: [String] = []
     var table = LoadGenerator.table
-    /// More tables of its shape, which nobody uses.
+    /// Additional tables with the same schema and no traffic.
     var idleTables: [String] = []
 
     /// Requests a second, over all regions.
     var total: Int { self.rates.reduce(0) { $0 + $1.perSecond } }
 
-    /// How many items the clients of a region use: each is asked for about once a second.
+    /// Returns the number of items that a region's clients use, each about once per second by
+    /// default.
     func itemCount(of region: String) -> Int {
         if self.items == .shared { return self.keys ?? self.total }
         return self.rates.first { $0.region == region }?.perSecond ?? 0
@@ -208,7 +209,7 @@ public struct LoadPlan: Equatable, Sendable {
 /// Bounds of experiment files.
 enum PlanLimits {
     static let stepsMax = 1_000
-    /// Of every other list.
+    /// The length limit of all other lists.
     static let listMax = 100
     /// The latest begin of a step, and the longest fault.
     static let timeMax: Nanoseconds = .seconds(86_400)
@@ -217,6 +218,6 @@ enum PlanLimits {
     static let rateMax = 5_000
     /// How long a run waits for a recovery after its last step: at least, and at most.
     static let recoveryWait: ClosedRange<Nanoseconds> = .seconds(15)...Nanoseconds.seconds(60)
-    /// Of a table that a step reads whole.
+    /// The item limit of a table that a step reads in full.
     static let itemsMax = 200_000
 }

@@ -1,11 +1,11 @@
 import CommandKit
 import Topology
 
-/// Why a line of an experiment is not understood, and what would be.
+/// A syntax error in one line of an experiment, with the expected form.
 struct LineError: Error {
     var message: String
 
-    /// A word that is none of the known ones; `heading` goes before their list.
+    /// Describes an unknown word; `heading` introduces the list of known ones.
     static func unknown(
         _ what: String,
         _ word: String,
@@ -13,16 +13,16 @@ struct LineError: Error {
         heading: String
     ) -> LineError {
         let list = "; \(heading) " + known.joined(separator: ", ")
-        let hint = Suggestion.clause(for: word, among: known, otherwise: list)
+        let hint = Suggestion.suffix(for: word, among: known, otherwise: list)
         return LineError(message: "unknown \(what) \(PlanReader.quoted(word))\(hint)")
     }
 }
 
 extension UsageError {
-    /// Every fault of an experiment's file; `page` is where its keys are explained.
+    /// Lists all errors of an experiment file.
     init(experiment error: TopologyError) {
         self.init(
-            "this experiment cannot be run" + error.faults.map { "\n  \($0.description)" }.joined(),
+            "this experiment cannot be run" + error.diagnostics.map { "\n  \($0.description)" }.joined(),
             hint: "Correct it, and run it again. To list the built-in experiments: atoll run"
         )
     }

@@ -6,7 +6,7 @@ import YAML
 
 /// `alarms`: inputs of `PutMetricAlarm`, each with a `Region`.
 extension PlanReader {
-    /// The API passes over what it does not know; in a file that is a slip of the pen.
+    /// The allowed keys; the API ignores unknown ones, but in a file they are typos.
     private static let alarmKeys = [
         "Region", "AlarmName", "AlarmDescription", "Namespace", "MetricName", "Dimensions",
         "Statistic", "ExtendedStatistic", "Unit", "Metrics", "Period", "EvaluationPeriods",
@@ -29,7 +29,7 @@ extension PlanReader {
                     region: element["Region"]?.text ?? regions[0],
                     definition: try AlarmDefinition(json: Self.json(element))
                 )
-                if let flaw = Self.flaw(of: alarm, beside: alarms, regions: regions) {
+                if let flaw = Self.validationError(of: alarm, beside: alarms, regions: regions) {
                     self.report(element.line, flaw)
                 }
                 alarms.append(alarm)
@@ -40,7 +40,7 @@ extension PlanReader {
         return alarms
     }
 
-    private static func flaw(
+    private static func validationError(
         of alarm: PlannedAlarm,
         beside others: [PlannedAlarm],
         regions: [String]
@@ -71,7 +71,7 @@ extension PlanReader {
         }
     }
 
-    /// With texts for leaves, which CloudWatch takes for numbers too.
+    /// Converts YAML to JSON with string scalars, which CloudWatch also accepts for numbers.
     private static func json(_ node: YAMLNode) -> JSONValue {
         switch node.content {
         case .scalar(let text): .string(text)

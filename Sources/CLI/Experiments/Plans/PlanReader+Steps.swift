@@ -7,8 +7,8 @@ import Topology
 import YAML
 
 extension PlanReader {
-    /// In the order of time, each with those that follow it; what is said of one moment stays in
-    /// the order of the file.
+    /// Reads the steps in time order, each followed by its `after` steps; ties keep the file's
+    /// order.
     mutating func steps(_ node: YAMLNode?, _ topology: Topology) -> [ExperimentPlan.Step] {
         guard let node else { return [] }
         guard case .sequence(let items) = node.content else {
@@ -22,7 +22,7 @@ extension PlanReader {
         var chains: [[ExperimentPlan.Step]] = []
         var written: [Nanoseconds] = []
         let time = topology.tables.time
-        for (place, item) in items.enumerated() {
+        for (index, item) in items.enumerated() {
             guard var step = self.step(item, topology) else { continue }
             step.pause = step.pause.map(time.span(written:))
             guard let pause = step.pause else {
@@ -31,7 +31,7 @@ extension PlanReader {
                 chains.append(self.occurrences(of: step, topology))
                 continue
             }
-            if place == 0 {
+            if index == 0 {
                 self.report(item.line, "the first step cannot use after; write at: 10s")
             }
             guard let before = chains.last?.last else { continue }
@@ -58,7 +58,7 @@ extension PlanReader {
                 )
             }
             .flatMap(\.element)
-        self.checkRestores(steps, node.line)
+        self.checkRestores(steps, line: node.line)
         let watches = steps.indices.filter { steps[$0].table?.watched != nil }
         if watches.count > 1 {
             self.report(node.line, "do: an experiment can have only one watch step")
@@ -74,7 +74,7 @@ extension PlanReader {
         .Step]
     {
         guard case .fault(var request?) = step.action,
-            let schedule = try? FaultLine.schedule(request, topology),
+            let schedule = try? FaultStepParser.schedule(request, topology),
             schedule.repeats, let count = schedule.count
         else { return [step] }
         (request.timing.everyMs, request.timing.count) = (0, 0)
@@ -88,12 +88,12 @@ extension PlanReader {
         }
     }
 
-    /// Finds failovers that would move nobody.
-    mutating func checkFailovers(_ plan: ExperimentPlan, _ line: Int?) {
+    /// Reports failovers from a region that has no clients.
+    mutating func checkFailovers(_ plan: ExperimentPlan, line: Int?) {
         let failovers = plan.steps.filter { $0.failover != nil }
             .sorted { plan.expectedTime(of: $0) < plan.expectedTime(of: $1) }
         guard case .load(let load) = plan.traffic else {
-            if !failovers.isEmpty { self.report(line, "do: " + StepTaker.lackOfLoad) }
+            if !failovers.isEmpty { self.report(line, "do: " + StepExecutor.noLoadMessage) }
             return
         }
         var occupied = Set(load.rates.map(\.region))
@@ -109,7 +109,7 @@ extension PlanReader {
     }
 
     /// Finds losses of regions that would leave nothing to measure.
-    mutating func checkLostRegions(_ plan: ExperimentPlan, _ line: Int?) {
+    mutating func checkLostRegions(_ plan: ExperimentPlan, line: Int?) {
         let lost = plan.lostRegions
         if Set(lost).count < lost.count {
             self.report(line, "a region can be lost only once; add --for to the earlier outage")
@@ -118,17 +118,17 @@ extension PlanReader {
         }
     }
 
-    /// Finds restores to a moment that will not have come.
-    private mutating func checkRestores(_ steps: [ExperimentPlan.Step], _ line: Int) {
-        let spoils = steps.contains { $0.table?.action == .spoil }
+    /// Reports restores to a time that is undefined or later than the step.
+    private mutating func checkRestores(_ steps: [ExperimentPlan.Step], line: Int) {
+        let corrupts = steps.contains { $0.table?.action == .corrupt }
         for step in steps {
-            guard case .restore(_, let moment) = step.table?.action else { continue }
-            if moment == .beforeSpoil, !spoils {
+            guard case .restore(_, let restoreTime) = step.table?.action else { continue }
+            if restoreTime == .beforeCorruption, !corrupts {
                 self.report(
                     line,
                     "do: \(step.text): there is no corrupt step; give a restore time: to 5s"
                 )
-            } else if case .time(let time) = moment, step.pause == nil, step.request == nil,
+            } else if case .time(let time) = restoreTime, step.pause == nil, step.request == nil,
                 time > step.at
             {
                 self.report(line, "do: \(step.text): the restore time is later than the step")
@@ -156,8 +156,8 @@ extension PlanReader {
             return nil
         }
         guard let fields = self.fields(node, of: "a step", known: Self.stepKeys) else { return nil }
-        // As they are written: the scale is applied when the order of all is known.
-        let longest = topology.tables.time.onService(PlanLimits.timeMax)
+        // Read unscaled times; the scale is applied once the order of all steps is known.
+        let longest = topology.tables.time.unscaled(PlanLimits.timeMax)
         let isAtRequest = fields["at"]?.text?.hasPrefix("request") == true
         let request = isAtRequest ? self.requestNumber(fields["at"]) : nil
         let at =
@@ -186,8 +186,8 @@ extension PlanReader {
     /// Reads `request 20`.
     private mutating func requestNumber(_ node: YAMLNode?) -> UInt64? {
         let text = node?.text ?? ""
-        let words = text.split(separator: " ")
-        guard words.count == 2, words[0] == "request", let number = UInt64(words[1]),
+        let arguments = text.split(separator: " ")
+        guard arguments.count == 2, arguments[0] == "request", let number = UInt64(arguments[1]),
             (1...PlanLimits.requestMax).contains(number)
         else {
             self.report(
@@ -201,7 +201,7 @@ extension PlanReader {
     }
 
     private mutating func action(
-        _ fields: FileFields,
+        _ fields: YAMLFields,
         at: Nanoseconds?,
         _ line: Int,
         _ topology: Topology
@@ -219,16 +219,16 @@ extension PlanReader {
             return nil
         }
         guard let at else { return nil }
-        if let template { return self.template(template, at, line, topology) }
+        if let template { return self.templateStep(template, at: at, line: line, in: topology) }
         if let run { return ExperimentPlan.Step(at: at, text: run, action: .run) }
         guard let work else {
-            return self.fault(fault ?? "", at, fields["fault"]?.line ?? line, topology)
+            return self.faultStep(fault ?? "", at: at, line: fields["fault"]?.line ?? line, in: topology)
         }
-        if work.hasPrefix("fail") { return self.failover(work, at, line, topology) }
-        if work.hasPrefix("route") { return self.route(work, at, line, topology) }
+        if work.hasPrefix("fail") { return self.failoverStep(work, at: at, line: line, in: topology) }
+        if work.hasPrefix("route") { return self.routeStep(work, at: at, line: line, in: topology) }
         do throws(LineError) {
             if work.hasPrefix("deliver") {
-                let request = try DeliverLine.request(work, topology)
+                let request = try DeliverStepParser.request(work, topology)
                 return ExperimentPlan.Step(at: at, text: work, action: .deliver(request))
             }
             let step = try TableStep(work, regions: topology.regions.map(\.name))
@@ -239,58 +239,58 @@ extension PlanReader {
         }
     }
 
-    private mutating func failover(
+    private mutating func failoverStep(
         _ text: String,
-        _ at: Nanoseconds,
-        _ line: Int,
-        _ topology: Topology
+        at: Nanoseconds,
+        line: Int,
+        in topology: Topology
     ) -> ExperimentPlan.Step? {
-        let words = text.split(separator: " ").map(String.init)
-        guard words.count == 4, words[0] == "fail-over", words[2] == "to", words[1] != words[3]
+        let arguments = text.split(separator: " ").map(String.init)
+        guard arguments.count == 4, arguments[0] == "fail-over", arguments[2] == "to", arguments[1] != arguments[3]
         else {
             self.report(line, "do: write fail-over REGION to OTHER")
             return nil
         }
         let regions = topology.regions.map(\.name)
-        guard self.isRegion(words[1], among: regions, line),
-            self.isRegion(words[3], among: regions, line)
+        guard self.checkRegion(arguments[1], among: regions, line: line),
+            self.checkRegion(arguments[3], among: regions, line: line)
         else { return nil }
         return ExperimentPlan.Step(
             at: at,
             text: text,
-            action: .failOver(from: words[1], to: words[3])
+            action: .failOver(from: arguments[1], to: arguments[3])
         )
     }
 
-    private mutating func template(
+    private mutating func templateStep(
         _ name: String,
-        _ at: Nanoseconds,
-        _ line: Int,
-        _ topology: Topology
+        at: Nanoseconds,
+        line: Int,
+        in topology: Topology
     ) -> ExperimentPlan.Step? {
         let path = name.hasPrefix("/") ? name : Files.directory(of: self.path) + "/" + name
         do throws(TopologyError) {
-            if let file = try TemplateFile.read(path, home: topology.regions.first?.name) {
+            if let file = try FISTemplateFile.read(path, home: topology.regions.first?.name) {
                 return file.step(at: at, text: name)
             }
             self.report(line, "fis: \(Self.quoted(name)) is not a readable FIS template")
         } catch {
-            for fault in error.faults {
+            for fault in error.diagnostics {
                 self.report(line, "fis: \(fault.line == nil ? fault.message : fault.description)")
             }
         }
         return nil
     }
 
-    /// Reads the line as the command line would, and holds it against the topology.
-    private mutating func fault(
+    /// Parses a fault as the command line does, and validates it against the topology.
+    private mutating func faultStep(
         _ text: String,
-        _ at: Nanoseconds,
-        _ line: Int,
-        _ topology: Topology
+        at: Nanoseconds,
+        line: Int,
+        in topology: Topology
     ) -> ExperimentPlan.Step? {
         do throws(LineError) {
-            let (request, schedule) = try FaultLine.request(text, topology)
+            let (request, schedule) = try FaultStepParser.request(text, topology)
             return ExperimentPlan.Step(
                 at: at,
                 text: text,
@@ -304,8 +304,8 @@ extension PlanReader {
     }
 }
 
-/// A fault as people type it: the words behind `atoll fault`.
-enum FaultLine {
+/// Parses a fault step, which takes the arguments of `atoll fault`.
+enum FaultStepParser {
     /// The options whose values have a unit.
     private static let quantityOptions: Set<String> = [
         "--for", "--every", "--latency", "--jitter", "--offset", "--drift", "--loss", "--share",
@@ -317,10 +317,10 @@ enum FaultLine {
         _ text: String,
         _ topology: Topology
     ) throws(LineError) -> (FaultRequest, FaultSchedule) {
-        let words = ["fault"] + Quantity.words(of: text, joiningAfter: self.quantityOptions)
+        let arguments = ["fault"] + Quantity.words(of: text, joiningAfter: self.quantityOptions)
         let fault: FaultRequest
         do throws(UsageError) {
-            let request = try ArgumentParser(commands: CommandCatalog.all).parse(words)
+            let request = try ArgumentParser(commands: CommandCatalog.all).parse(arguments)
             guard case .run(let command) = request else {
                 throw UsageError(
                     "a step cannot show help",

@@ -5,8 +5,8 @@ public import Topology
 import UserText
 import YAML
 
-/// Turns a YAML tree into an ``ExperimentPlan`` and collects every fault on the way.
-public struct PlanReader: FileReader {
+/// Converts a YAML tree to an ``ExperimentPlan``, collecting all errors.
+public struct PlanReader: YAMLConfigReader {
     static let keys = [
         "title", "regions", "topology", "consistency", "witness", "tables", "setup", "program",
         "load", "steps", "expect",
@@ -14,14 +14,14 @@ public struct PlanReader: FileReader {
     ]
 
     public let path: String
-    public var faults: [TopologyFault] = []
-    public var isFull = false
+    public var errors: [TopologyDiagnostic] = []
+    public var hasMoreErrors = false
 
     init(path: String) { self.path = path }
 
-    /// `time` goes over what the file says.
+    /// Parses an experiment; `time` overrides the file's time scale.
     ///
-    /// - Throws: every fault of the file at once.
+    /// - Throws: all of the file's errors together.
     public static func plan(_ bytes: [UInt8], path: String, time: TimeScale? = nil)
         throws(TopologyError) -> ExperimentPlan
     {
@@ -30,26 +30,26 @@ public struct PlanReader: FileReader {
         do throws(YAMLError) {
             root = try YAMLParser.document(in: bytes)
         } catch {
-            let fault = TopologyFault(
+            let diagnostic = TopologyDiagnostic(
                 path: path,
                 line: error.line,
                 column: error.column,
-                message: Self.explained(error.message)
+                message: Self.clarifiedYAMLError(error.message)
             )
-            throw TopologyError(faults: [fault])
+            throw TopologyError(diagnostics: [diagnostic])
         }
         reader.checkTitle(root?["title"], in: bytes)
         let plan = try reader.plan(root ?? YAMLNode(line: 1, content: .mapping([])), time)
-        guard let plan, reader.faults.isEmpty else {
-            throw TopologyError(faults: reader.sortedFaults)
+        guard let plan, reader.errors.isEmpty else {
+            throw TopologyError(diagnostics: reader.sortedErrors)
         }
         return plan
     }
 
     // MARK: YAML's traps
 
-    /// What libyaml says where a text has a colon is a riddle.
-    private static func explained(_ message: String) -> String {
+    /// Replaces libyaml's obscure message for an unquoted value that contains a colon.
+    private static func clarifiedYAMLError(_ message: String) -> String {
         guard message.contains("mapping values are not allowed") else { return message }
         return "a value contains \": \"; put the whole value in quotes"
     }
@@ -72,7 +72,7 @@ public struct PlanReader: FileReader {
 
     // MARK: The plan
 
-    /// Nil when there is no cluster to speak of; valid only without faults.
+    /// Reads the plan; nil without a valid cluster, and usable only if there were no errors.
     private mutating func plan(_ root: YAMLNode, _ time: TimeScale?) throws(TopologyError)
         -> ExperimentPlan?
     {
@@ -98,8 +98,8 @@ public struct PlanReader: FileReader {
         if let delay = self.replicationDelay(fields["replication"]) { plan.replicate(after: delay) }
         self.readConsistency(fields, into: &plan)
         plan.steps = self.steps(fields["steps"], topology)
-        self.checkFailovers(plan, fields["steps"]?.line)
-        self.checkLostRegions(plan, fields["steps"]?.line)
+        self.checkFailovers(plan, line: fields["steps"]?.line)
+        self.checkLostRegions(plan, line: fields["steps"]?.line)
         self.checkRoutes(plan, fields)
         plan.alarms = self.alarms(fields["alarms"], regions: topology.regions.map(\.name))
         self.readExpectations(fields["expect"], into: &plan)
@@ -157,14 +157,14 @@ public struct PlanReader: FileReader {
 
     // MARK: The cluster
 
-    /// AWS regions of three nodes each, as far apart as they are.
+    /// Returns a topology of AWS regions with three nodes each and measured latencies.
     static func topology(of regions: [String]) -> [UInt8] {
         let list = regions.map { "\n  - \($0)" }.joined()
         return Array("regions:\(list)\nnetwork: {latency: aws}\n".utf8)
     }
 
     private mutating func cluster(
-        _ fields: FileFields,
+        _ fields: YAMLFields,
         _ directory: String
     ) throws(TopologyError) -> (Topology, [UInt8])? {
         if let regions = fields["regions"] {
@@ -172,14 +172,14 @@ public struct PlanReader: FileReader {
                 self.report(other.line, "use regions or topology, not both")
             }
             let names = self.texts(regions, of: "regions", allowed: "a list of regions")
-            // A topology's reader knows what is wrong with a region.
+            // Let the topology reader validate the regions.
             let text =
                 Self.topology(of: names.map(\.text)) + self.cacheLine(fields["dax"])
                 + self.routingLine(fields["global-endpoint"], names.map(\.text))
             do throws(TopologyError) {
                 return (try Topology(yaml: text, path: self.path, defaultName: "experiment"), text)
             } catch {
-                for fault in error.faults { self.report(regions.line, fault.message) }
+                for diagnostic in error.diagnostics { self.report(regions.line, diagnostic.message) }
                 return nil
             }
         }
@@ -204,18 +204,18 @@ public struct PlanReader: FileReader {
 
     /// The key `dax` as a line of a topology.
     private mutating func cacheLine(_ node: YAMLNode?) -> [UInt8] {
-        let count = self.faults.count
-        guard let dax = self.dax(node, over: nil), self.faults.count == count else { return [] }
+        let count = self.errors.count
+        guard let dax = self.dax(node, over: nil), self.errors.count == count else { return [] }
         let line =
             "dax: {nodes: \(dax.nodeCount), item-ttl: \(dax.itemLifetime)ns, "
             + "query-ttl: \(dax.pageLifetime)ns, memory: \(dax.bytesMax)B}\n"
         return Array(line.utf8)
     }
 
-    // MARK: Its use
+    // MARK: Traffic
 
     private mutating func traffic(
-        _ fields: FileFields,
+        _ fields: YAMLFields,
         _ topology: Topology
     ) -> ExperimentPlan.Traffic? {
         let program = self.text(fields["program"], of: "program", allowed: "a command")
@@ -226,13 +226,13 @@ public struct PlanReader: FileReader {
         return program.map { .program($0) }
     }
 
-    private static let loadWords = [
+    private static let loadKeys = [
         "reads", "reading", "items", "keys", "writers", "triggers", "reconnects",
     ]
 
     private mutating func load(_ node: YAMLNode, _ topology: Topology) -> LoadPlan? {
         let regions = topology.regions.map(\.name)
-        guard let fields = self.fields(node, of: "load", known: regions + Self.loadWords) else {
+        guard let fields = self.fields(node, of: "load", known: regions + Self.loadKeys) else {
             return nil
         }
         var load = LoadPlan(rates: [])
@@ -257,7 +257,7 @@ public struct PlanReader: FileReader {
         load.reconnects = self.percent(fields["reconnects"], of: "reconnects") ?? 0
         load.readsStrongly =
             self.choice(fields["reading"], of: "reading", Consistency.self) == .strong
-        load.items = self.choice(fields["items"], of: "items", LoadPlan.Items.self) ?? .own
+        load.items = self.choice(fields["items"], of: "items", LoadPlan.KeyDistribution.self) ?? .own
         load.triggers = self.regions(fields["triggers"], of: "triggers", among: regions)
         self.readSharing(fields, into: &load, among: regions)
         if load.rates.isEmpty {
@@ -277,7 +277,7 @@ public struct PlanReader: FileReader {
     }
 
     private mutating func readSharing(
-        _ fields: FileFields,
+        _ fields: YAMLFields,
         into load: inout LoadPlan,
         among regions: [String]
     ) {
@@ -295,11 +295,11 @@ public struct PlanReader: FileReader {
         among regions: [String]
     ) -> [String] {
         let names = self.texts(node, of: key, allowed: "a list of regions")
-        return names.filter { self.isRegion($0.text, among: regions, $0.line) }.map(\.text)
+        return names.filter { self.checkRegion($0.text, among: regions, line: $0.line) }.map(\.text)
     }
 
-    /// Reports what is none.
-    mutating func isRegion(_ name: String, among regions: [String], _ line: Int) -> Bool {
+    /// Returns whether a name is a region, and reports an error if not.
+    mutating func checkRegion(_ name: String, among regions: [String], line: Int) -> Bool {
         if regions.contains(name) { return true }
         let error = LineError.unknown("region", name, among: regions, heading: "regions are")
         self.report(line, error.message)

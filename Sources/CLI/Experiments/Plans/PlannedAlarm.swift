@@ -6,10 +6,10 @@ import Primitives
 
 /// An alarm on `ReplicationLatency` that an experiment's file defines.
 ///
-/// It is evaluated on the run's history, as every figure is: so it means the same in virtual time
-/// as on real processes.
+/// Like every metric, it is evaluated on the run's history, so it means the same in simulated and
+/// real runs.
 struct PlannedAlarm: Sendable {
-    /// Where it stands, which is where the writes come from.
+    /// The alarm's region, which is the source of the writes.
     var region: String
     var definition: AlarmDefinition
 
@@ -23,10 +23,10 @@ struct PlannedAlarm: Sendable {
         var milliseconds: Double
     }
 
-    /// How long it was in ALARM while something was broken.
+    /// Returns how long the alarm was in ALARM while faults were active.
     ///
-    /// With `hasOneTable`, any name of a table stands for the one that the run has.
-    func reading(_ measures: Measures, hasOneTable: Bool) -> Reading {
+    /// With `hasOneTable`, any table name matches the run's only table.
+    func timeInAlarm(_ measures: RunMeasurements, hasOneTable: Bool) -> MetricReading {
         var samples = self.samples(measures, hasOneTable: hasOneTable)[...]
         guard !samples.isEmpty else {
             return .unknown(
@@ -34,27 +34,27 @@ struct PlannedAlarm: Sendable {
                     + "those regions"
             )
         }
-        let (start, trouble) = (measures.span.from, measures.trouble)
+        let (start, faultSpan) = (measures.span.from, measures.faultSpan)
         func wall(_ time: HistoryTime) -> WallTime {
             WallTime(nanoseconds: Self.epoch.nanoseconds + time - start)
         }
-        var watch = CloudWatch(region: self.region)
+        var cloudWatch = CloudWatch(region: self.region)
         do throws(ServiceFailure) {
-            try watch.put(self.definition, at: Self.epoch)
+            try cloudWatch.put(self.definition, at: Self.epoch)
         } catch {
             return .unknown(error.message)
         }
         let window = self.definition.period * self.definition.evaluationPeriods
         var raised: Nanoseconds = 0
-        for now in stride(from: start, to: trouble.until, by: Int(Self.second)) {
+        for now in stride(from: start, to: faultSpan.until, by: Int(Self.second)) {
             while let sample = samples.first, sample.at < now {
                 samples.removeFirst()
-                let tally = Tally(sample.milliseconds)
-                watch.record(tally, of: sample.metric, unit: "Milliseconds", at: wall(sample.at))
+                let tally = StatisticSet(sample.milliseconds)
+                cloudWatch.record(tally, of: sample.metric, unit: "Milliseconds", at: wall(sample.at))
             }
-            _ = watch.advance(to: wall(now))
-            guard watch.alarm(named: self.definition.name)?.state == .alarm else { continue }
-            let (from, until) = (max(now, trouble.from), min(now + Self.second, trouble.until))
+            _ = cloudWatch.advance(to: wall(now))
+            guard cloudWatch.alarm(named: self.definition.name)?.state == .alarm else { continue }
+            let (from, until) = (max(now, faultSpan.from), min(now + Self.second, faultSpan.until))
             guard from < until else { continue }
             if self.definition.treatment == .breaching, now - start < UInt64(window) * Self.second {
                 return .unknown(
@@ -68,8 +68,8 @@ struct PlannedAlarm: Sendable {
             ? .atLeast(raised, "a fault is still active") : .known(raised)
     }
 
-    /// The oldest first.
-    private func samples(_ measures: Measures, hasOneTable: Bool) -> [Sample] {
+    /// Returns the latency samples, oldest first.
+    private func samples(_ measures: RunMeasurements, hasOneTable: Bool) -> [Sample] {
         Set(self.definition.metrics).sorted().flatMap { metric in
             let table = hasOneTable ? nil : metric["TableName"]
             return
@@ -83,12 +83,12 @@ struct PlannedAlarm: Sendable {
 }
 
 extension ExperimentPlan {
-    /// With what its alarms did.
-    func withAlarms(_ measures: Measures) -> Measures {
+    /// Returns the measurements with the results of the plan's alarms added.
+    func withAlarms(_ measures: RunMeasurements) -> RunMeasurements {
         let hasOneTable = if case .load = self.traffic { true } else { false }
         var result = measures
         for alarm in self.alarms {
-            result.alarms[alarm.definition.name] = alarm.reading(measures, hasOneTable: hasOneTable)
+            result.alarms[alarm.definition.name] = alarm.timeInAlarm(measures, hasOneTable: hasOneTable)
         }
         return result
     }

@@ -67,7 +67,7 @@ extension PlanReader {
         if let delay = try? ReplicationDelay(text: node.text ?? "") { return delay }
         self.report(
             node.line,
-            "replication is \(Self.kind(node)); expected \(ReplicationModel.forms)"
+            "replication is \(Self.describe(node)); expected \(ReplicationModel.forms)"
         )
         return nil
     }

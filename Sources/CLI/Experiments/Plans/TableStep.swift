@@ -2,56 +2,56 @@ public import Primitives
 public import Simulation
 import Topology
 
-/// What an operator does to tables: the words behind `do`.
+/// An operator's action on tables, written after `do` in a step.
 public struct TableStep: Equatable, Sendable {
     public enum Action: Equatable, Sendable {
-        /// Switches continuous backups on.
+        /// Enables point-in-time recovery.
         case backUp
-        /// Writes nonsense over every item.
-        case spoil
-        case restore(as: String, to: Moment)
+        /// Overwrites every item with garbage.
+        case corrupt
+        case restore(as: String, to: RestoreTime)
         /// Gives it a replica in each other region.
         case replicate
         /// Turns the region's replica into a single-Region table.
         case disassociate
-        /// Clients read it from now on, and write it, and another one too.
+        /// Switches clients to this table, optionally with dual writes to another.
         case use(and: String?)
         /// Puts the items that the other table lacks.
         case copy(to: String)
         case compare(with: String)
-        /// Gives a long rule its cause, and waits for its effect.
-        case watch(RuleWatch.Rule)
+        /// Starts a long timeout and waits for it to take effect.
+        case watch(LongTimeoutProbe.Rule)
     }
 
-    public enum Moment: Equatable, Sendable {
+    public enum RestoreTime: Equatable, Sendable {
         case latest
-        /// From the first request.
+        /// A time after the first request.
         case time(Nanoseconds)
-        /// The last before the first bad write.
-        case beforeSpoil
+        /// The last time before the first corrupting write.
+        case beforeCorruption
     }
 
     public var action: Action
     public var table: String
-    /// Whose endpoint is asked.
+    /// The region that receives the step's requests.
     public var region: String
 
     /// The second table that it names, which has the same items.
     var other: String? {
         switch self.action {
-        case .backUp, .spoil, .replicate, .disassociate, .watch: nil
+        case .backUp, .corrupt, .replicate, .disassociate, .watch: nil
         case .restore(let name, _), .copy(let name), .compare(let name): name
         case .use(let name): name
         }
     }
 
-    var watched: RuleWatch.Rule? { if case .watch(let rule) = self.action { rule } else { nil } }
+    var watched: LongTimeoutProbe.Rule? { if case .watch(let rule) = self.action { rule } else { nil } }
 
     var isUse: Bool { if case .use = self.action { true } else { false } }
 }
 
 extension TableStep {
-    /// By verb: the words that may follow its table, each with a value, and how it is written.
+    /// Each verb's keywords, which all take a value, and its usage text.
     private static let forms: [(verb: String, words: [String], text: String)] = [
         ("back-up", ["in"], "back-up TABLE [in REGION]"),
         ("corrupt", ["in"], "corrupt TABLE [in REGION]"),
@@ -84,15 +84,15 @@ extension TableStep {
             let verbs = Self.forms.map(\.verb) + Self.aliases.keys.sorted()
             throw .unknown("step", verb, among: verbs, heading: "steps are")
         }
-        let mistake = LineError(message: "write \(form.text)")
-        guard words.count.isMultiple(of: 2) else { throw mistake }
+        let usageError = LineError(message: "write \(form.text)")
+        guard words.count.isMultiple(of: 2) else { throw usageError }
         var values: [String: String] = [:]
-        for place in stride(from: 2, to: words.count, by: 2) {
-            guard form.words.contains(words[place]),
-                values.updateValue(words[place + 1], forKey: words[place]) == nil
-            else { throw mistake }
+        for index in stride(from: 2, to: words.count, by: 2) {
+            guard form.words.contains(words[index]),
+                values.updateValue(words[index + 1], forKey: words[index]) == nil
+            else { throw usageError }
         }
-        guard let action = Self.action(verb, values) else { throw mistake }
+        guard let action = Self.action(verb, values) else { throw usageError }
         self.init(action: action, table: words[1], region: values["in"] ?? regions[0])
         guard regions.contains(self.region) else {
             throw .unknown("region", self.region, among: regions, heading: "regions are")
@@ -110,29 +110,29 @@ extension TableStep {
     }
 
     private static func isTableName(_ name: String) -> Bool {
-        (3...255).contains(name.count) && PlainName.isPlain(name, marks: "_-.")
+        (3...255).contains(name.count) && PlainName.isPlain(name, punctuation: "_-.")
     }
 
     private static func action(_ verb: String, _ values: [String: String]) -> Action? {
         switch verb {
         case "back-up": return .backUp
-        case "corrupt": return .spoil
+        case "corrupt": return .corrupt
         case "replicate": return .replicate
         case "disassociate": return .disassociate
         case "use": return .use(and: values["and"])
         case "copy": return values["to"].map { .copy(to: $0) }
         case "compare": return values["with"].map { .compare(with: $0) }
-        case "watch": return values["for"].flatMap(RuleWatch.Rule.init).map { .watch($0) }
+        case "watch": return values["for"].flatMap(LongTimeoutProbe.Rule.init).map { .watch($0) }
         default:
             guard let name = values["as"] else { return nil }
-            return self.moment(values["to"], values["before"]).map { .restore(as: name, to: $0) }
+            return self.restoreTime(to: values["to"], before: values["before"]).map { .restore(as: name, to: $0) }
         }
     }
 
-    private static func moment(_ to: String?, _ before: String?) -> Moment? {
+    private static func restoreTime(to: String?, before: String?) -> RestoreTime? {
         guard let to else {
             guard let before else { return .latest }
-            return self.standardVerb(before) == "corrupt" ? .beforeSpoil : nil
+            return self.standardVerb(before) == "corrupt" ? .beforeCorruption : nil
         }
         guard before == nil, let time = try? Quantity.duration(to), time <= PlanLimits.timeMax
         else { return nil }

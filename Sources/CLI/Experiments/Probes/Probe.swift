@@ -54,7 +54,7 @@ import Topology
             self.nextStart = max(self.nextStart, self.loop.now - min(self.loop.now, 5 * interval))
             while self.nextStart <= self.loop.now {
                 self.nextStart += interval
-                self.record()
+                self.startRecordedCall()
             }
         }
     }
@@ -65,7 +65,7 @@ import Topology
         while self.inFlight > 0 { await self.loop.sleep(milliseconds: 10) }
     }
 
-    private func record() {
+    private func startRecordedCall() {
         let (slot, start) = (self.slots.count, self.loop.now)
         self.slots.append(nil)
         self.inFlight += 1
@@ -89,7 +89,7 @@ import Topology
         self.number += 1
         switch self.plan.target {
         case .url(let url): self.send(to: url, done)
-        case .command(let line): self.run(ProbePlan.numbering(line, self.number), done)
+        case .command(let line): self.run(ProbePlan.expanding(line, callNumber: self.number), done)
         }
     }
 

@@ -164,7 +164,7 @@ struct ProbePlan: Sendable {
 
     // MARK: Calls
 
-    static func numbering(_ text: String, _ number: Int) -> String {
+    static func expanding(_ text: String, callNumber number: Int) -> String {
         text.replacing(self.placeholder, with: "\(number)")
     }
 
@@ -172,13 +172,13 @@ struct ProbePlan: Sendable {
         let header = { (name: String) in self.headers.first { $0.name.lowercased() == name } }
         var builder = HTTPRequestBuilder(
             method: self.effectiveMethod,
-            target: Self.numbering(url.path, number),
+            target: Self.expanding(url.path, callNumber: number),
             host: header("host")?.value ?? url.host
         )
         for (name, value) in self.headers where name.lowercased() != "host" {
-            builder.setHeader(name, Self.numbering(value, number))
+            builder.setHeader(name, Self.expanding(value, callNumber: number))
         }
-        let body = Self.numbering(self.body ?? "", number)
+        let body = Self.expanding(self.body ?? "", callNumber: number)
         if header("content-type") == nil, body.hasPrefix("{") || body.hasPrefix("[") {
             builder.setHeader("Content-Type", "application/json")
         }

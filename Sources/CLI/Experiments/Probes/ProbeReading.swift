@@ -22,8 +22,8 @@ extension PlanReader {
             }
             line = fields["url"]?.line ?? line
             guard var probe = try self.probeWithTarget(fields) else { return nil }
-            for (setting, text, place) in self.probeSettings(fields) {
-                do { try probe.set(setting, to: text) } catch { self.report(place, error.message) }
+            for (setting, text, settingLine) in self.probeSettings(fields) {
+                do { try probe.set(setting, to: text) } catch { self.report(settingLine, error.message) }
             }
             try probe.check()
             return probe
@@ -33,7 +33,7 @@ extension PlanReader {
         }
     }
 
-    private mutating func probeWithTarget(_ fields: FileFields) throws(LineError) -> ProbePlan? {
+    private mutating func probeWithTarget(_ fields: YAMLFields) throws(LineError) -> ProbePlan? {
         guard (fields["url"] == nil) != (fields["command"] == nil) else {
             throw LineError(message: "probe needs exactly one of url and command")
         }
@@ -44,7 +44,7 @@ extension PlanReader {
             .map { ProbePlan(.command($0)) }
     }
 
-    private mutating func probeSettings(_ fields: FileFields)
+    private mutating func probeSettings(_ fields: YAMLFields)
         -> [(setting: ProbePlan.Setting, text: String, line: Int)]
     {
         var settings: [(setting: ProbePlan.Setting, text: String, line: Int)] = []

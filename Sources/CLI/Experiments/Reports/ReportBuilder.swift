@@ -6,7 +6,7 @@ import History
 import JSON
 import Primitives
 
-/// What a report says of itself.
+/// The metadata that identifies a run in its report.
 struct RunIdentity: Sendable {
     var atoll: String
     var name: String
@@ -15,24 +15,24 @@ struct RunIdentity: Sendable {
     var host: String
     var seed: String?
     var startedAt: String
-    /// Command lines that do the same again.
-    var repeating: [String]
+    /// The command lines that repeat the run.
+    var repeatCommands: [String]
 
     /// `2026-12-22T01:26:59.433Z`.
-    static func moment(_ nanoseconds: UInt64) -> String {
-        Timestamp.label(WallTime(nanoseconds: nanoseconds)) + "Z"
+    static func isoTime(_ nanoseconds: UInt64) -> String {
+        TimestampFormat.label(WallTime(nanoseconds: nanoseconds)) + "Z"
     }
 }
 
-/// Writes down everything that is known of a run; all that people see is made from it.
+/// Builds a run's JSON report, from which all other report formats are rendered.
 ///
 /// Times are seconds from the program's first request.
 struct ReportBuilder {
     let identity: RunIdentity
     let plan: ExperimentPlan
     let events: RunEvents
-    let measures: Measures
-    let judgement: Judgement
+    let measures: RunMeasurements
+    let verdict: ExperimentVerdict
     /// The report of the run before.
     let previous: JSONValue?
 
@@ -43,48 +43,48 @@ struct ReportBuilder {
 
     func time(_ time: Nanoseconds?) -> JSONValue {
         guard let time else { return .null }
-        return FigureText.seconds(Int64(time) - Int64(self.origin))
+        return RunMetricFormat.seconds(Int64(time) - Int64(self.origin))
     }
 
     func json() -> JSONValue {
         let hasKind = self.plan.consistency != nil
-        let figures = FigureList(
+        let metrics = RunMetricList(
             measures: self.measures,
             previous: self.previous,
             hasConsistency: hasKind
         )
-        let story = RunStory(self)
+        let story = RunImpactSummary(self)
         let report: JSONValue = [
             "format": .integer(Self.format), "atoll": .string(self.identity.atoll),
             "title": .string(self.identity.title), "name": .string(self.identity.name),
             "host": .string(self.identity.host),
             "seed": self.identity.seed.map { .string($0) } ?? .null,
             "startedAt": .string(self.identity.startedAt),
-            "verdict": .string(self.judgement.result.word),
-            "reason": .string(self.judgement.reason),
+            "verdict": .string(self.verdict.result.word),
+            "reason": .string(self.verdict.reason),
             "isInterrupted": .bool(self.events.isInterrupted),
             "isOptimized": .bool(OwnBuild.isOptimized),
-            "repeat": .array(self.identity.repeating.map { .string($0) }),
+            "repeat": .array(self.identity.repeatCommands.map { .string($0) }),
             "regions": .array(self.measures.names.regions.map { .string($0) }),
             "traffic": self.traffic, "end": self.time(self.measures.span.until),
             "steps": .array(self.events.steps.map(self.step)),
             "healedAt": self.measures.outages.isEmpty ? .null : self.time(self.measures.healedAt),
             "convergedAt": self.convergedAt,
-            "expectations": .array(self.judgement.lines.map(self.expectation)),
-            "figures": .array(figures.rows),
-            "consistency": hasKind ? ConsistencyAccount(self).json : .null,
+            "expectations": .array(self.verdict.lines.map(self.expectation)),
+            "figures": .array(metrics.rows),
+            "consistency": hasKind ? ConsistencyModeSummary(self).json : .null,
             "timeline": self.timeline, "windows": self.windows, "writes": self.writes(story.phases),
             "runs": .null, "previousRun": self.previousRun,
             "originNs": .integer(self.origin), "faults": self.faults,
         ]
-        return report.adding(CauseView.json(self.measures.causes())).adding(story.json)
+        return report.adding(LossCauseView.json(self.measures.lossCauses())).adding(story.json)
     }
 
     private var traffic: JSONValue {
         var (by, command): (String, JSONValue) = ("program", .null)
         switch self.plan.traffic {
         case .program(let line): command = .string(line)
-        case .command(let words): command = .string(words.joined(separator: " "))
+        case .command(let arguments): command = .string(arguments.joined(separator: " "))
         case .load(let load): (by, command) = ("load", .string(load.text))
         case nil: break
         }
@@ -99,20 +99,20 @@ struct ReportBuilder {
         ]
     }
 
-    // MARK: What was done
+    // MARK: Steps and faults
 
     private func step(_ result: StepResult) -> JSONValue {
         let outage = self.measures.outages.last { $0.name == result.fault }
         let isFault = result.step.isFault
         let endDelay = ScheduleCheck(outages: self.measures.outages).endDelay(of: result)
-        let seconds = { (span: UInt64?) in span.map { FigureText.seconds(Int64($0)) } ?? .null }
+        let seconds = { (span: UInt64?) in span.map { RunMetricFormat.seconds(Int64($0)) } ?? .null }
         return [
             "startDelay": seconds(result.startDelay), "endDelay": seconds(endDelay),
             "atRequest": result.step.barrier.map { .integer($0.request) } ?? .null,
-            "at": FigureText.seconds(Int64(result.step.at)),
+            "at": RunMetricFormat.seconds(Int64(result.step.at)),
             "from": self.time(outage?.from ?? result.begunAt),
             "until": self.time(isFault && result.fault != nil ? outage?.until : result.endedAt),
-            "kind": .string(result.step.word), "text": .string(result.step.text),
+            "kind": .string(result.step.kindName), "text": .string(result.step.text),
             "title": .string(outage?.text ?? result.step.text),
             "problem": result.problem.map { .string($0) } ?? .null, "proof": result.proof,
             "outcome": result.outcome.map { .string($0) } ?? .null,
@@ -134,14 +134,14 @@ struct ReportBuilder {
 
     private var convergedAt: JSONValue {
         guard let healedAt = self.measures.healedAt, !self.measures.outages.isEmpty,
-            case .known(let span) = self.measures.reading(of: Subject(.converged))
+            case .known(let span) = self.measures.reading(of: MetricSelector(.converged))
         else { return .null }
         return self.time(healedAt + span)
     }
 
-    private func expectation(_ line: JudgedLine) -> JSONValue {
+    private func expectation(_ line: EvaluatedExpectation) -> JSONValue {
         [
-            "text": .string(line.text), "figure": .string(line.figure),
+            "text": .string(line.text), "figure": .string(line.metric),
             "result": .string(line.result.word), "measured": .string(line.measured),
             "value": line.value, "limit": .string(line.limit), "limitValue": line.limitValue,
             "breachedAt": self.time(line.breachedAt),
@@ -156,34 +156,34 @@ struct ReportBuilder {
         let timeline = self.measures.timeline()
         let numbers = { (values: [Int]) in JSONValue.array(values.map { .integer($0) }) }
         return [
-            "start": self.time(timeline.start), "step": FigureText.seconds(Int64(timeline.step)),
-            "traffic": .array(timeline.traffic.map(Self.lane)),
+            "start": self.time(timeline.start), "step": RunMetricFormat.seconds(Int64(timeline.step)),
+            "traffic": .array(timeline.traffic.map(Self.trafficSeries)),
             "behind": .array(
-                timeline.behind.map { route in
+                timeline.backlogs.map { route in
                     [
                         "from": .string(route.from), "to": .string(route.to),
-                        "age": .array(route.age.map { FigureText.seconds(Int64($0)) }),
+                        "age": .array(route.age.map { RunMetricFormat.seconds(Int64($0)) }),
                         "changes": numbers(route.count),
                     ]
                 }
             ),
             "caches": .array(timeline.caches.map(Self.cache)),
-            "probe": timeline.probe.map(Self.lane) ?? .null,
+            "probe": timeline.probe.map(Self.trafficSeries) ?? .null,
         ]
     }
 
-    private static func lane(_ traffic: Timeline.Traffic) -> JSONValue {
+    private static func trafficSeries(_ traffic: Timeline.Traffic) -> JSONValue {
         let numbers = { (values: [Int]) in JSONValue.array(values.map { .integer($0) }) }
-        let latencies = traffic.latency99.map { $0.map { FigureText.seconds(Int64($0)) } ?? .null }
+        let latencies = traffic.latency99.map { $0.map { RunMetricFormat.seconds(Int64($0)) } ?? .null }
         return [
             "region": .string(traffic.region), "succeeded": numbers(traffic.served),
-            "failed": numbers(traffic.failed), "unanswered": numbers(traffic.unanswered),
+            "failed": numbers(traffic.failed), "unanswered": numbers(traffic.noResponse),
             "p99": .array(latencies),
         ]
     }
 
     private static func cache(_ cache: Timeline.Cache) -> JSONValue {
-        let spans = cache.staleness.map { $0.map { FigureText.seconds(Int64($0)) } ?? .null }
+        let spans = cache.staleness.map { $0.map { RunMetricFormat.seconds(Int64($0)) } ?? .null }
         return [
             "region": .string(cache.region), "hits": .array(cache.hits.map { .integer($0) }),
             "stale": .array(cache.stale.map { .integer($0) }), "staleness": .array(spans),
@@ -204,47 +204,47 @@ struct ReportBuilder {
     }
 
     private func writes(_ phases: [Phase]) -> JSONValue {
-        let fates = self.measures.fates(detailedMax: Self.listedMax)
-        let count = { (word: String) in JSONValue.integer(fates.count { $0.fate.word == word }) }
+        let outcomes = self.measures.affectedWrites(detailedMax: Self.listedMax)
+        let count = { (word: String) in JSONValue.integer(outcomes.count { $0.outcome.word == word }) }
         return [
             "late": count("late"), "overwritten": count("overwritten"),
             "vanished": count("vanished"), "abandoned": count("abandoned"),
-            "isCut": .bool(fates.count > Self.listedMax),
-            "listed": .array(fates.prefix(Self.listedMax).map { self.write($0, phases) }),
+            "isCut": .bool(outcomes.count > Self.listedMax),
+            "listed": .array(outcomes.prefix(Self.listedMax).map { self.write($0, phases) }),
         ]
     }
 
-    /// A write that its program did not name goes by its number in the record.
+    /// Returns a write's display name, using its number in the history if it has no name.
     private static func name(_ write: String) -> String {
         write.hasPrefix("operation-") ? "write \(write.dropFirst("operation-".count))" : write
     }
 
-    private func write(_ fate: WriteFate, _ phases: [Phase]) -> JSONValue {
+    private func write(_ outcome: AffectedWrite, _ phases: [Phase]) -> JSONValue {
         let detail: String
-        switch fate.fate {
+        switch outcome.outcome {
         case .late(let region, let time):
             detail =
-                time.map { "reached \(region) after \(Figures.duration($0))" }
+                time.map { "reached \(region) after \(DisplayFormat.duration($0))" }
                 ?? "had not reached \(region) at the end"
         case .overwritten(let write, let region):
             let winner = write.map { "concurrent \(Self.name($0))" } ?? "a concurrent write"
             detail = "by \(winner) in \(region)"
-        case .vanished where self.measures.observation.lostRegions.contains(fate.region):
-            detail = "not replicated before \(fate.region) was lost"
+        case .vanished where self.measures.observation.lostRegions.contains(outcome.region):
+            detail = "not replicated before \(outcome.region) was lost"
         case .vanished: detail = "missing in every region, and not overwritten"
         case .abandoned(let table):
             detail = "missing from \(table), the table that clients switched to"
         }
-        let phase = fate.lostAt.flatMap { time in
+        let phase = outcome.lostAt.flatMap { time in
             phases.last { $0.span.from <= time } ?? phases.first
         }
         return [
-            "table": .string(fate.table), "key": .string(fate.key),
-            "write": .string(Self.name(fate.write)),
-            "region": .string(fate.region), "at": self.time(fate.acknowledgedAt),
-            "fate": .string(fate.fate.word), "detail": .string(detail),
-            "value": fate.value.map { .string($0) } ?? .null,
-            "winningValue": fate.winningValue.map { .string($0) } ?? .null,
+            "table": .string(outcome.table), "key": .string(outcome.key),
+            "write": .string(Self.name(outcome.write)),
+            "region": .string(outcome.region), "at": self.time(outcome.acknowledgedAt),
+            "fate": .string(outcome.outcome.word), "detail": .string(detail),
+            "value": outcome.value.map { .string($0) } ?? .null,
+            "winningValue": outcome.winningValue.map { .string($0) } ?? .null,
             "phase": phase.map { .string($0.name.rawValue) } ?? .null,
         ]
     }

@@ -7,18 +7,17 @@ import JSON
 import TemporaryClusters
 import Topology
 
-/// `atoll report`: a report again from a run that was kept, or of a cluster that was broken by
-/// hand.
+/// `atoll report`: shows a saved run's report, or measures manual faults on a running cluster.
 struct ReportCommand {
     let command: ParsedCommand
     let console: Console
     let version: String
 
     func run() throws(UsageError) -> Int32 {
-        try self.refuseWhatCountsForNothing()
+        try self.rejectInapplicableOptions()
         do throws(ClusterError) {
             let (report, directory) =
-                self.command.has("--since") ? try self.ofRunningCluster() : try self.kept()
+                self.command.has("--since") ? try self.measureRunningCluster() : try self.savedReport()
             try ReportFiles.write(report, to: directory)
             if self.command.has("--json") {
                 self.console.print(report)
@@ -29,12 +28,12 @@ struct ReportCommand {
             return ReportFiles.exitCode(report)
         } catch {
             self.console.error(error.message, hint: error.hint)
-            return ExitCode.undecided
+            return ExitCode.inconclusive
         }
     }
 
-    /// Else a verdict would seem to be about what was asked.
-    private func refuseWhatCountsForNothing() throws(UsageError) {
+    /// Rejects options that would be ignored, so that the verdict does not appear to reflect them.
+    private func rejectInapplicableOptions() throws(UsageError) {
         if self.command.has("--since") {
             guard let word = self.command.positional(0) else { return }
             throw UsageError(
@@ -50,20 +49,20 @@ struct ReportCommand {
         )
     }
 
-    // MARK: Kept runs
+    // MARK: Saved runs
 
-    private func kept() throws(ClusterError) -> (JSONValue, RunDirectory) {
+    private func savedReport() throws(ClusterError) -> (JSONValue, RunDirectory) {
         let word = self.command.positional(0)
         guard let directory = RunDirectory.latest(word), let report = try directory.readReport()
         else {
-            throw RunDirectory.lack(of: word)
+            throw RunDirectory.notFoundError(for: word)
         }
         return (report, directory)
     }
 
-    // MARK: By hand
+    // MARK: Manual faults
 
-    private func ofRunningCluster() throws(ClusterError) -> (JSONValue, RunDirectory) {
+    private func measureRunningCluster() throws(ClusterError) -> (JSONValue, RunDirectory) {
         let text = self.command.value("--since") ?? ""
         guard let span = try? Quantity.duration(text) else {
             throw ClusterError(
@@ -86,21 +85,21 @@ struct ReportCommand {
         let plan = try self.plan(of: cluster.state, text)
         var events = Self.events(measures)
         events.replication = ReplicationModel(reported: replication)
-        let directory = try RunDirectory.make(plan.name)
+        let directory = try RunDirectory.createNext(plan.name)
         let identity = RunIdentity(
             atoll: self.version,
             name: plan.name,
             title: plan.title,
             host: "real",
-            startedAt: RunIdentity.moment(TimeText.now - (now - min(now, measures.span.from))),
-            repeating: []
+            startedAt: RunIdentity.isoTime(TimeText.now - (now - min(now, measures.span.from))),
+            repeatCommands: []
         )
         let report = ReportBuilder(
             identity: identity,
             plan: plan,
             events: events,
             measures: measures,
-            judgement: Judgement(plan, events, measures),
+            verdict: ExperimentVerdict(plan, events, measures),
             previous: nil
         ).json()
         return (report, directory)
@@ -110,10 +109,10 @@ struct ReportCommand {
         of cluster: ClusterState,
         _ span: String
     ) throws(ClusterError) -> ExperimentPlan {
-        let place = ClusterDirectory(path: cluster.directory)
+        let directory = ClusterDirectory(path: cluster.directory)
         let topology: Topology
         do throws(TopologyError) {
-            topology = try Topology.load(nameOrPath: place.topologyFile, defaultName: cluster.name)
+            topology = try Topology.load(nameOrPath: directory.topologyFile, defaultName: cluster.name)
         } catch {
             throw ClusterError(error.description, hint: "")
         }
@@ -133,8 +132,8 @@ struct ReportCommand {
         return plan
     }
 
-    /// What somebody typed, as the steps of an experiment.
-    private static func events(_ measures: Measures) -> RunEvents {
+    /// Converts manually injected faults to the steps of an experiment.
+    private static func events(_ measures: RunMeasurements) -> RunEvents {
         var events = RunEvents()
         events.firstRequest = measures.span.from
         events.steps = measures.outages.map { outage in

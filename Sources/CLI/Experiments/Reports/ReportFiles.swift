@@ -5,15 +5,15 @@ public import JSON
 import Primitives
 import UserText
 
-/// Writes a report in every form that somebody reads; all of them are made from its JSON.
+/// Writes a report as JSON, HTML and JUnit XML.
 public enum ReportFiles {
     public static func write(_ json: JSONValue, to directory: RunDirectory) throws(ClusterError) {
         do throws(FileError) {
-            // It is written once: its time tells which run is the latest.
+            // Write the JSON only once, because its modification time identifies the latest run.
             if !Files.exists(directory.json) {
                 try Files.write(json.serialized(), to: directory.json)
             }
-            try Files.write(self.page(json), to: directory.page)
+            try Files.write(self.html(json), to: directory.page)
             try Files.write(Array(JUnit.text(json).utf8), to: directory.junit)
         } catch {
             throw ClusterError(error.description, hint: "Check free disk space: df -h .")
@@ -25,23 +25,23 @@ public enum ReportFiles {
         as: UTF8.self
     )
 
-    /// One file that needs nothing else.
-    public static func page(_ json: JSONValue) -> [UInt8] {
+    /// Returns a self-contained HTML report.
+    public static func html(_ json: JSONValue) -> [UInt8] {
         let parts = self.template.split(separator: "REPORT_JSON", maxSplits: 1)
         guard parts.count == 2 else { preconditionFailure("the template has a place for the data") }
-        return Array(parts[0].utf8) + PageFiles.escaped(json.serialized()) + parts[1].utf8
+        return Array(parts[0].utf8) + DashboardAssets.escaped(json.serialized()) + parts[1].utf8
     }
 
-    /// What a command ends with that made this report.
+    /// Returns the exit code for a report's verdict.
     static func exitCode(_ report: JSONValue) -> Int32 {
         switch report["verdict"]?.string {
-        case "held": ExitCode.done
+        case "held": ExitCode.success
         case "broken": ExitCode.failed
-        default: ExitCode.undecided
+        default: ExitCode.inconclusive
         }
     }
 
-    /// Lines by which GitHub marks a step of a workflow; none elsewhere.
+    /// Returns GitHub Actions annotations; empty outside GitHub Actions.
     static func annotations(_ json: JSONValue) -> String {
         guard getenv("GITHUB_ACTIONS") != nil else { return "" }
         let title = Escape.annotation(json["title"]?.string ?? "", isProperty: true)
@@ -58,16 +58,17 @@ public enum ReportFiles {
     }
 }
 
-/// A report for continuous integration: one case an expectation, its message the whole reason,
-/// which is all that such pages show.
+/// A JUnit report with one test case per expectation.
+///
+/// Each message has the full reason, because CI pages show nothing else.
 public enum JUnit {
     public static func text(_ json: JSONValue) -> String {
         let lines = json.list("expectations")
         let name = json["name"]?.string ?? "experiment"
         let failures = lines.count { $0["result"]?.string == "broken" }
-        let isUndecided = json["verdict"]?.string == "undecided"
+        let isInconclusive = json["verdict"]?.string == "undecided"
         var cases = lines.map { self.testCase($0, of: name) }
-        if isUndecided {
+        if isInconclusive {
             cases.append(
                 self.testCase("the experiment is conclusive", of: name)
                     + self.element("error", json["reason"]?.string ?? "") + "    </testcase>\n"
@@ -77,7 +78,7 @@ public enum JUnit {
             <?xml version="1.0" encoding="UTF-8"?>
             <testsuites>
               <testsuite name="\(Escape.xml(json["title"]?.string ?? name))" \
-            tests="\(cases.count)" failures="\(failures)" errors="\(isUndecided ? 1 : 0)" \
+            tests="\(cases.count)" failures="\(failures)" errors="\(isInconclusive ? 1 : 0)" \
             time="\(json["end"]?.numberText ?? "0")">
             \(self.properties(json))\(cases.joined())  </testsuite>
             </testsuites>

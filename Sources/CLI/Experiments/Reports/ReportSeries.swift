@@ -1,9 +1,9 @@
 public import JSON
 
-/// Several runs of one experiment as one report: what is habit, and what was luck.
+/// Combines several runs of one experiment into one report.
 ///
-/// Its story is that of the worst run. Each figure is the median of those runs that know it, with
-/// the worst beside it.
+/// The details come from the worst run. Each metric is the median of the runs that measured it,
+/// with the worst value beside it.
 public struct ReportSeries {
     private let reports: [JSONValue]
 
@@ -21,7 +21,7 @@ public struct ReportSeries {
         self.reports.count { $0["verdict"]?.string == verdict }
     }
 
-    /// The run whose story is told.
+    /// The index of the run with the worst verdict.
     var worst: Int? {
         self.reports.indices.min {
             (Self.rank(self.reports[$0]), $0) < (Self.rank(self.reports[$1]), $1)
@@ -31,15 +31,15 @@ public struct ReportSeries {
     public var json: JSONValue {
         guard let worst, self.reports.count > 1 else { return self.reports.first ?? .null }
         var json = self.reports[worst]
-        let held = self.count("held")
-        if held < self.reports.count {
-            let place = json["seed"]?.string.map { "seed \($0)" } ?? "run \(worst + 1)"
+        let passed = self.count("held")
+        if passed < self.reports.count {
+            let position = json["seed"]?.string.map { "seed \($0)" } ?? "run \(worst + 1)"
             json["reason"] = .string(
-                "\(held) of \(self.reports.count) runs passed; \(place): "
+                "\(passed) of \(self.reports.count) runs passed; \(position): "
                     + (json["reason"]?.string ?? "")
             )
         } else {
-            json["reason"] = .string("all expectations met in \(held) runs")
+            json["reason"] = .string("all expectations met in \(passed) runs")
         }
         json["shownRun"] = json["seed"] == .null ? .string("run \(worst + 1)") : json["seed"]
         json["expectations"] = self.combined("expectations", ["text"])
@@ -55,7 +55,7 @@ public struct ReportSeries {
         return json
     }
 
-    /// The rows of all runs, those together that agree in the names.
+    /// Combines the rows of all runs that have equal values for the given members.
     private func combined(_ list: String, _ names: [String]) -> JSONValue {
         var rows: [JSONValue] = []
         for report in self.reports {
@@ -75,21 +75,21 @@ public struct ReportSeries {
     }
 
     private func combined(_ rows: [JSONValue]) -> JSONValue {
-        // What is expected to be high is at its worst when it is low.
+        // For a metric that should be high, the lowest value is the worst.
         let isHigh = rows[0]["text"]?.string?.contains(">") ?? false
         let isLowBad = ["availability", "hits"].contains(rows[0]["name"]?.string ?? "") || isHigh
         let known = rows.compactMap { row in
             row["value"]?.numberText.flatMap(Double.init).map { (value: $0, row: row) }
         }.sorted { isLowBad ? $0.value > $1.value : $0.value < $1.value }
         // The result is that of the worst run; the numbers are those of all.
-        let place =
+        let position =
             rows.firstIndex { $0["result"]?.string == "broken" }
             ?? rows.firstIndex { $0["result"]?.string == "undecided" }
-        var row = rows[place ?? 0]
+        var row = rows[position ?? 0]
         guard !known.isEmpty else { return row }
         let median = known[(known.count - 1) / 2].row
         let worst = known[known.count - 1].row
-        // An expectation's text is its own, a figure's is what was measured.
+        // An expectation has its value in `measured`, and a metric in `text`.
         let name = row["measured"] == nil ? "text" : "measured"
         row[name] = median[name]
         row["value"] = median["value"]

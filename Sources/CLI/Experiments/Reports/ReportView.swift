@@ -4,16 +4,16 @@ import ExperimentMetrics
 import JSON
 import SimCommands
 
-/// A report for the end of a command: the verdict, the expectations, and where the rest is.
+/// Renders a report's verdict, expectations and main metrics for a terminal.
 struct ReportView {
     let json: JSONValue
     let style: TextStyle
 
     var text: String {
-        let story = StoryView(json: self.json, style: self.style)
+        let story = RunImpactView(json: self.json, style: self.style)
         let parts = [
-            SideBySide.table(of: self.json, self.style), self.headline, self.expectations,
-            self.failover, self.figures, self.faultTimes, story.text, story.losses, self.causes,
+            ConsistencyComparison.table(of: self.json, self.style), self.headline, self.expectations,
+            self.failover, self.otherMetrics, self.faultTimes, story.text, story.losses, self.causes,
             story.replication, self.buildWarning,
         ]
         return parts.joined()
@@ -33,7 +33,7 @@ struct ReportView {
         // A series shows its worst run; the name is a seed or `run 2`.
         let run = self.json["shownRun"]?.string.map { $0.hasPrefix("run ") ? $0 : "seed \($0)" }
         return "  lost writes by cause\(run.map { " (\($0))" } ?? ""):\n"
-            + CauseView.text(self.json, max: 5, indent: 4, self.style)
+            + LossCauseView.text(self.json, max: 5, indent: 4, self.style)
     }
 
     private var headline: String {
@@ -44,58 +44,59 @@ struct ReportView {
     private var expectations: String {
         let lines = self.json.list("expectations")
         guard !lines.isEmpty else { return "" }
-        // Several runs have a median and a worst; one has a moment at which a limit was passed.
+        // A series shows the median and the worst; a single run shows the first breach.
         let isSeries = self.json.list("runs").count > 1
         let isBreached = lines.contains { $0["breachedAt"]?.numberText != nil }
         let last = isSeries ? "worst" : isBreached ? "first breach" : ""
         var table = ReportTable(
             indent: 2,
             headings: ["", "expected", isSeries ? "median" : "measured", last, ""],
-            conceding: [.drop(last)]
+            shrinking: [.drop(last)]
         )
         for line in lines {
-            let moment = line["breachedAt"]?.numberText.map { "\(Self.rounded($0)) s" } ?? ""
-            table.row([
+            let breachTime = line["breachedAt"]?.numberText.map { "\(Self.truncatedToTenths($0)) s" } ?? ""
+            table.addRow([
                 VerdictLabel(json: line["result"]?.string).cell, .plain(line["text"]?.string ?? ""),
                 .number(line["measured"]?.string ?? ""),
-                .number(isSeries ? line["worst"]?.string ?? "" : moment),
+                .number(isSeries ? line["worst"]?.string ?? "" : breachTime),
                 .dim(line["reason"]?.string ?? ""),
             ])
         }
         return table.rendered(self.style)
     }
 
-    /// `failover 5.1 s = detection 2.5 s + …`; medians of several runs are no sum.
+    /// The breakdown `failover 5.1 s = detection 2.5 s + …`, or a list for medians, which do not
+    /// add up.
     private var failover: String {
-        let texts = ([.failover] + Figure.failoverParts).compactMap { figure in
-            self.json.list("figures").first { $0["name"]?.string == figure.rawValue }.map {
-                "\(figure.rawValue.split(separator: " ").last ?? "") \($0["text"]?.string ?? "")"
+        let texts = ([.failover] + ExperimentMetric.failoverParts).compactMap { metric in
+            self.json.list("figures").first { $0["name"]?.string == metric.rawValue }.map {
+                "\(metric.rawValue.split(separator: " ").last ?? "") \($0["text"]?.string ?? "")"
             }
         }
-        guard let whole = texts.first else { return "" }
+        guard let total = texts.first else { return "" }
         let (sign, between) =
             self.json.list("runs").count > 1 ? ("; medians: ", ", ") : (" = ", " + ")
-        return "  " + whole + sign + texts.dropFirst().joined(separator: between) + "\n"
+        return "  " + total + sign + texts.dropFirst().joined(separator: between) + "\n"
     }
 
     private static let main =
         ["rpo", "rto", "unavailable", "degraded", "lost", "lag", "converged", "conflicts"]
-        + Figure.allCases.filter { $0.isOfTables || $0.isOfCaches || $0.isOfConsistency }.map(
+        + ExperimentMetric.allCases.filter { $0.isTableMetric || $0.isCacheMetric || $0.isConsistencyMetric }.map(
             \.rawValue
         )
 
-    /// Of the main figures those that no expectation is about.
-    private var figures: String {
-        let asked = self.json.list("expectations").compactMap { $0["figure"]?.string }
-        let rest = self.json.list("figures").filter { figure in
-            let name = figure["name"]?.string ?? ""
-            return Self.main.contains(name) && !asked.contains(name) && figure["value"] != .null
-                && figure["scope"]?.string != "writes"
+    /// The main metrics that no expectation covers.
+    private var otherMetrics: String {
+        let expected = self.json.list("expectations").compactMap { $0["figure"]?.string }
+        let rest = self.json.list("figures").filter { metric in
+            let name = metric["name"]?.string ?? ""
+            return Self.main.contains(name) && !expected.contains(name) && metric["value"] != .null
+                && metric["scope"]?.string != "writes"
         }
         guard !rest.isEmpty else { return "" }
-        let texts = rest.map { figure in
-            let name = figure["name"]?.string ?? ""
-            return "\(Figure(rawValue: name)?.displayName ?? name) \(figure["text"]?.string ?? "")"
+        let texts = rest.map { metric in
+            let name = metric["name"]?.string ?? ""
+            return "\(ExperimentMetric(rawValue: name)?.displayName ?? name) \(metric["text"]?.string ?? "")"
         }
         return self.style.dim("  also measured: " + texts.joined(separator: ", ")) + "\n"
     }
@@ -105,20 +106,19 @@ struct ReportView {
         let steps = self.json.list("steps").filter { $0["startDelay"]?.numberText != nil }
         guard !steps.isEmpty else { return "" }
         let spans = steps.map { step in
-            let from = step["from"]?.numberText.map(Self.rounded) ?? "?"
-            let until = step["until"]?.numberText.map(Self.rounded)
+            let from = step["from"]?.numberText.map(Self.truncatedToTenths) ?? "?"
+            let until = step["until"]?.numberText.map(Self.truncatedToTenths)
             return until.map { "\(from)–\($0) s" } ?? "from \(from) s"
         }
         let delays = steps.flatMap { [$0["startDelay"], $0["endDelay"]] }.compactMap {
             $0?.numberText.flatMap(Double.init)
         }
-        let worst = Figures.duration(UInt64((delays.max() ?? 0) * 1e9))
+        let worst = DisplayFormat.duration(UInt64((delays.max() ?? 0) * 1e9))
         let text = "  faults active: \(NameList.text(spans, max: 8)); at most \(worst) late"
         return self.style.dim(text) + "\n"
     }
 
-    /// To a tenth, cut off.
-    static func rounded(_ number: String) -> String {
+    static func truncatedToTenths(_ number: String) -> String {
         guard let dot = number.firstIndex(of: ".") else { return number + ".0" }
         return String(number[..<(number.index(dot, offsetBy: 2))])
     }

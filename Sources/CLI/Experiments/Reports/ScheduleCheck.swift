@@ -21,7 +21,7 @@ struct ScheduleCheck {
     }
 
     /// Describes the first fault that is unrecorded, or late by more than half its duration.
-    func miss(among results: [StepResult]) -> String? {
+    func firstMiss(among results: [StepResult]) -> String? {
         for result in results where result.startDelay != nil {
             guard self.outages.contains(where: { $0.name == result.fault }) else {
                 return "the history lacks \"\(result.step.text)\"; see the cluster's log"
@@ -32,7 +32,7 @@ struct ScheduleCheck {
             let delays = [("started", result.startDelay), ("ended", self.endDelay(of: result))]
             for case (let verb, let delay?) in delays where delay > tolerance {
                 return "the run missed its schedule: \"\(result.step.text)\" \(verb) "
-                    + "\(Figures.duration(delay)) late (limit \(Figures.duration(tolerance))); "
+                    + "\(DisplayFormat.duration(delay)) late (limit \(DisplayFormat.duration(tolerance))); "
                     + "run it on a less busy machine, or with --simulate"
             }
         }

@@ -20,10 +20,10 @@ enum ExperimentList {
         guard !command.has("--json") else {
             let rows = experiments.map { ["name": .string($0), "title": .string($1)] as JSONValue }
             console.print(["experiments": .array(rows)] as JSONValue)
-            return ExitCode.done
+            return ExitCode.success
         }
         var table = ReportTable(indent: 2)
-        for (name, title) in experiments { table.row([.plain(name), .dim(title)]) }
+        for (name, title) in experiments { table.addRow([.plain(name), .dim(title)]) }
         console.print(
             "Experiments:\n" + table.rendered(console.style) + """
 
@@ -33,6 +33,6 @@ enum ExperimentList {
 
                 """
         )
-        return ExitCode.done
+        return ExitCode.success
     }
 }

@@ -7,32 +7,32 @@ import TemporaryClusters
 
 /// The end of a run: it heals the faults, waits for the recovery, and stops the traffic.
 extension ExperimentRun {
-    /// What a program that is waited for may have broken for its own ends is healed after its end.
+    /// Heals all faults and stops the traffic; an awaited program's own faults last until it exits.
     func healAndStopTraffic() async {
         let isInUse = self.plan.waitsForProgram && self.program?.end == nil
         await self.steps.heal(isInUse: isInUse)
-        var isBroken = isInUse ? await self.steps.isBroken { _ in true } : false
-        if !isBroken {
-            await self.converge()
-            await self.followClients()
+        var hasFaults = isInUse ? await self.steps.hasActiveFaults { _ in true } : false
+        if !hasFaults {
+            await self.awaitConvergence()
+            await self.awaitClientRecovery()
         }
         await self.stopTraffic()
-        if isInUse, !isBroken { isBroken = await self.steps.isBroken { _ in true } }
-        guard isBroken else { return }
+        if isInUse, !hasFaults { hasFaults = await self.steps.hasActiveFaults { _ in true } }
+        guard hasFaults else { return }
         await self.steps.heal(isInUse: false)
-        await self.converge()
+        await self.awaitConvergence()
     }
 
-    private func converge() async {
+    private func awaitConvergence() async {
         self.events.isClusterGone = self.cluster.isGone
-        if let loss = self.steps.loss {
+        if let loss = self.steps.clusterFailure {
             self.events.difference = loss
             return
         }
         // A lost region never catches up, and the others are awaited when the traffic has stopped.
         guard self.steps.lostRegions.isEmpty else { return }
         let heal = self.events.firstRequest == nil ? "" : "healed; "
-        self.progress.say(heal + "waiting for replication to catch up")
+        self.progress.log(heal + "waiting for replication to catch up")
         do throws(ClusterError) {
             switch try await self.cluster.compareRegions() {
             case .equal: self.events.difference = nil
@@ -44,17 +44,17 @@ extension ExperimentRun {
         }
     }
 
-    /// Whether writes are lost is not known while they are on their way.
+    /// Waits for the last writes to replicate, since a write in flight cannot be judged lost.
     func awaitLastWrites() async {
         guard self.events.difference == nil, !self.cluster.isGone else { return }
         guard self.steps.lostRegions.isEmpty else { return await self.awaitSurvivors() }
-        // What was asked for last is written although its client is gone, and a comparison waits
-        // only for what was written before it. On a shared cluster others go on asking.
+        // A request can execute after its client exits, and a comparison waits only for earlier
+        // writes. A shared cluster may never become idle.
         let deadline = self.loop.now + 5_000_000_000
-        while self.cluster.isOwn, self.loop.now < deadline, await self.cluster.isAsked() {
+        while self.cluster.isOwn, self.loop.now < deadline, await self.cluster.hasRequestsInFlight() {
             await self.loop.sleep(milliseconds: 20)
         }
-        // What has not arrived by then, the figures tell.
+        // The metrics report any writes that have still not arrived.
         _ = try? await self.cluster.compareRegions()
     }
 
@@ -64,7 +64,7 @@ extension ExperimentRun {
         repeat {
             // The nodes' parts of the record lag behind the gateway's.
             await self.loop.sleep(milliseconds: 1_000)
-        } while await self.verdict.evaluate(self.glance().events, \.unreplicatedCount) != 0
+        } while await self.verdict.evaluate(self.snapshot().events, \.unreplicatedCount) != 0
             && self.loop.now < deadline && !self.isInterrupted && !self.cluster.isGone
     }
 
@@ -75,16 +75,16 @@ extension ExperimentRun {
     }
 
     /// Keeps the traffic going until the clients have recovered and failed back, within limits.
-    private func followClients() async {
+    private func awaitClientRecovery() async {
         guard self.events.firstRequest != nil else { return }
         let wait = RecoveryWait(self.plan, since: self.loop.now)
         var checkAt = wait.earliestEnd
         var reason: String?
         while !self.isInterrupted, self.program?.end == nil, !self.cluster.isGone {
-            await self.pause()
+            await self.tick()
             let now = self.loop.now
             guard now >= checkAt else { continue }
-            let isFailing = !self.live.failing(at: now).isEmpty
+            let isFailing = !self.live.failingRegions(at: now).isEmpty
             if isFailing, !wait.isOverdue(at: now) { continue }
             // Generated load never falls silent, so it has recovered unless its requests fail.
             if self.plan.hasLoad, !isFailing, self.steps.lostRegions.isEmpty { return }
@@ -94,7 +94,7 @@ extension ExperimentRun {
                 if wait.awaitsRecovery { self.events.observation.ending = .complete }
                 return
             }
-            if next != reason { self.progress.say(next) }
+            if next != reason { self.progress.log(next) }
             (reason, checkAt) = (next, self.loop.now + max(.milliseconds(500), self.loop.now - now))
         }
     }
@@ -103,31 +103,31 @@ extension ExperimentRun {
     private func check(_ wait: RecoveryWait, at now: Nanoseconds) async
         -> (until: Nanoseconds?, reason: String?)
     {
-        var events = self.glance().events
+        var events = self.snapshot().events
         events.observation.ending = .complete
         var result: (until: Nanoseconds?, reason: String?)?
         MainLoop.start { [events] in
             let found = await self.verdict.evaluate(events) {
-                (until: $0.observation.until, reason: wait.reason($0, at: now))
+                (until: $0.observation.until, reason: wait.reasonToWait($0, at: now))
             }
             result = found ?? (nil, nil)
         }
         // Reading a backlog of the record in one piece would stall the load and the probe.
         while true {
             if let result { return result }
-            await self.pause()
+            await self.tick()
         }
     }
 
     /// Ends the observation at the program's own exit, which may be before or after the recovery.
-    private func noteProgramExit() {
-        guard let program = self.program, program.end != nil, !program.wasAsked else { return }
+    private func recordProgramExit() {
+        guard let program = self.program, program.end != nil, !program.wasSignalled else { return }
         self.events.observation.until = self.events.programEndedAt ?? self.loop.now
         self.events.observation.ending = .programExited
     }
 
     private func stopTraffic() async {
-        self.live.look()
+        self.live.poll()
         if let probe = self.probe {
             await probe.stop()
             (self.events.observation.probe, self.events.probeFailures) = (
@@ -137,24 +137,24 @@ extension ExperimentRun {
         if let program = self.program {
             let isAwaited = self.plan.waitsForProgram && self.events.probeProblem == nil
             if isAwaited, !self.isInterrupted, program.end == nil {
-                self.progress.say("waiting for the program to exit; Ctrl-C stops it")
+                self.progress.log("waiting for the program to exit; Ctrl-C stops it")
                 self.isMeasured = true
                 while !self.isEnded, program.end == nil, !self.cluster.isGone {
-                    await self.pause()
+                    await self.tick()
                 }
                 self.isMeasured = false
                 self.events.isCutShort = program.end == nil
             } else if program.end == nil, !self.isInterrupted {
-                self.progress.say(
+                self.progress.log(
                     "experiment finished: stopping the program (use --wait to let it finish)"
                 )
             }
-            self.noteProgramExit()
+            self.recordProgramExit()
             if program.end == nil { self.events.programStoppedAt = self.loop.now }
             if self.events.isCutShort { await program.interrupt() }
             if await !program.stop() { self.events.isCutShort = true }
-            // How it takes a Ctrl-C is no verdict on what it did.
-            let isNoVerdict = program.wasAsked && (self.events.isCutShort || self.isInterrupted)
+            // The program's reaction to Ctrl-C does not count toward the verdict.
+            let isNoVerdict = program.wasSignalled && (self.events.isCutShort || self.isInterrupted)
             self.events.programEnd = isNoVerdict ? .stopped : program.end
         }
         guard let load = self.load else { return }

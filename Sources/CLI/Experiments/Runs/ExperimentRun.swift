@@ -27,29 +27,29 @@ import UserText
     let progress: RunProgress
     var events = RunEvents()
     var live: LiveTraffic
-    var program: RunProgram?
-    /// What they leave in the background, such as a function behind a port, serves until the end.
-    private var setups: [RunProgram] = []
+    var program: ManagedProgram?
+    /// The setup commands, whose background processes keep running until the end.
+    private var setups: [ManagedProgram] = []
     var load: LoadGenerator?
     private(set) var probe: Probe?
-    let steps: StepTaker
+    let steps: StepExecutor
     private let barriers: StepBarriers
     private let runbook: Runbook
-    /// Steps that have begun, and that have not ended with all that follow them.
-    private var underWay = 0
-    /// From the first request: when the last step should be over, as far as that is known.
+    /// The number of step chains and related tasks that are still running.
+    private var inFlight = 0
+    /// The expected end of the last step, measured from the first request.
     private var plannedEnd: Nanoseconds
-    private let functions: LoadFunctions
+    private let functions: LoadTriggers
     private(set) lazy var verdict = LiveVerdict(
         self.plan,
         self.cluster,
         of: self.directory,
         on: self.loop,
         attempts: { [unowned self] in self.load?.attempts },
-        look: { [unowned self] in self.glance() }
+        takeSnapshot: { [unowned self] in self.snapshot() }
     )
     private var state = LiveVerdict.State.preparing
-    /// All that is to be measured has happened; only the program is not at its end.
+    /// Whether measurement is complete and the run only waits for the program to exit.
     var isMeasured = false
     var isEnded = false
     var isInterrupted: Bool { self.events.isInterrupted }
@@ -68,10 +68,10 @@ import UserText
         self.loop = loop
         self.live = LiveTraffic(cluster.records[0], since: .max)
         self.runbook = Runbook(cluster, file: directory.tablesInUse, plan.time, on: loop)
-        self.steps = StepTaker(plan, cluster, progress, self.runbook, on: loop)
+        self.steps = StepExecutor(plan, cluster, progress, self.runbook, on: loop)
         self.barriers = StepBarriers(cluster, on: loop)
         self.plannedEnd = plan.end
-        self.functions = LoadFunctions(cluster: cluster, loop: loop)
+        self.functions = LoadTriggers(cluster: cluster, loop: loop)
         progress.begin()
     }
 
@@ -79,11 +79,11 @@ import UserText
     private var origin: Nanoseconds { self.events.firstRequest ?? self.loop.now }
 
     func run() async throws(ClusterError) -> RunEvents {
-        let signals = Inheritance.stopSignals.compactMap { number in
+        let signals = InheritedProcessState.stopSignals.compactMap { number in
             try? self.loop.onSignal(number) { self.interrupt() }
         }
-        self.verdict.onRefusal = { [progress] in
-            progress.say(
+        self.verdict.onRejection = { [progress] in
+            progress.log(
                 "another run is using this cluster: each run also measures the other's requests"
             )
         }
@@ -93,12 +93,12 @@ import UserText
             for signal in signals { signal.cancel() }
         }
         try await self.prepare()
-        // They have failed for as long as their table was missing.
+        // Health checks have been failing while their table was missing.
         if self.plan.isRouted, let table = self.plan.topology.routing?.table {
-            self.progress.say("health checks read \(table)")
-            try await self.cluster.awaitChecks()
+            self.progress.log("health checks read \(table)")
+            try await self.cluster.awaitHealthChecks()
         }
-        await self.cluster.beginTraffic()
+        await self.cluster.startTrafficMeasurement()
         let requestsBefore = await self.cluster.requestCount()
         try await self.startTrafficAndBarriers()
         if self.probe == nil { await self.waitForFirstRequest() }
@@ -108,47 +108,47 @@ import UserText
             self.progress.console.warnOfNoRequests()
         }
         self.state = .running
-        if self.events.firstRequest != nil { await self.takeSteps() }
+        if self.events.firstRequest != nil { await self.runSteps() }
         // Without any request, the barriers are still being removed.
-        while self.underWay > 0 { await self.pause() }
+        while self.inFlight > 0 { await self.tick() }
         self.state = .settling
         await self.healAndStopTraffic()
-        if self.plan.asksForDeliveries {
+        if self.plan.measuresDeliveries {
             await self.awaitLastWrites()
-            self.progress.say("waiting for trigger functions to receive every change")
-            self.events.undelivered = await self.functions.wait()
+            self.progress.log("waiting for trigger functions to receive every change")
+            self.events.undelivered = await self.functions.waitUntilCaughtUp()
         }
         await self.steps.stopPrograms()
         for setup in self.setups { await setup.stop() }
-        // Also of what commands had left running.
+        // Include the writes of the commands' background processes.
         await self.awaitLastWrites()
-        await self.runbook.inspect()
-        if self.plan.isRouted { self.events.routes = await self.cluster.routes() }
+        await self.runbook.inspectFinalTable()
+        if self.plan.isRouted { self.events.routes = await self.cluster.routeChanges() }
         self.events.findings = self.runbook.findings
         self.events.observation.lostRegions = self.steps.lostRegions
         if self.events.firstRequest != nil { self.events.steps = self.steps.results }
         return self.events
     }
 
-    /// How things stand, for whoever watches the cluster's page.
-    func glance() -> LiveVerdict.Glance {
-        var glance = LiveVerdict.Glance(state: self.state, events: self.events)
-        glance.events.findings = self.runbook.findings
-        glance.events.observation.probe = self.probe?.calls
-        glance.events.observation.lostRegions = self.steps.lostRegions
-        if let load = self.load { glance.events.caches = load.caches }
+    /// Returns the run's current state, for the dashboard.
+    func snapshot() -> LiveVerdict.RunSnapshot {
+        var snapshot = LiveVerdict.RunSnapshot(state: self.state, events: self.events)
+        snapshot.events.findings = self.runbook.findings
+        snapshot.events.observation.probe = self.probe?.calls
+        snapshot.events.observation.lostRegions = self.steps.lostRegions
+        if let load = self.load { snapshot.events.caches = load.caches }
         let faults = self.steps.results.filter {
-            $0.step.isFault || $0.step.table?.action == .spoil
+            $0.step.isFault || $0.step.table?.action == .corrupt
         }
-        glance.faultAt = faults.compactMap(\.begunAt).min()
-        guard self.events.firstRequest != nil else { return glance }
-        glance.unserved = self.live.failing(at: self.loop.now)
-        glance.waiting = self.live.waiting(at: self.loop.now)
-        return glance
+        snapshot.faultAt = faults.compactMap(\.begunAt).min()
+        guard self.events.firstRequest != nil else { return snapshot }
+        snapshot.unserved = self.live.failingRegions(at: self.loop.now)
+        snapshot.waiting = self.live.stalledCount(at: self.loop.now)
+        return snapshot
     }
 
     private func interrupt() {
-        // Nothing is missing any more: who has seen enough gets the verdict.
+        // Measurement is complete, so an interrupt only stops the wait for the program.
         guard !self.isMeasured || self.isEnded else {
             self.isEnded = true
             return
@@ -162,19 +162,19 @@ import UserText
         }
         self.events.isInterrupted = true
         self.runbook.isStopped = true
-        self.progress.say(
+        self.progress.log(
             "interrupted: healing faults and writing the report; press Ctrl-C again to stop now"
         )
         MainLoop.start {
             await self.steps.stopPrograms()
-            // What is not measured yet has nothing to go on for.
+            // Without any measured request, the program has no reason to continue.
             if self.events.firstRequest == nil { await self.program?.stop() }
         }
     }
 
-    // MARK: Before
+    // MARK: Preparation
 
-    /// Made anew for each command: the setup may have changed keys.
+    /// The environment, rebuilt for each command because the setup may have changed keys.
     private var environment: RunEnvironment {
         RunEnvironment(self.plan, self.cluster, self.directory)
     }
@@ -186,40 +186,40 @@ import UserText
                 hint: "Omit --cluster, or start the cluster with one: atoll up --global-endpoint on"
             )
         }
-        if self.environment.isKeyLacking {
-            self.progress.say(
+        if self.environment.isKeyMissing {
+            self.progress.log(
                 "programs use root credentials: the environment has no access key for this cluster"
             )
         }
         if self.plan.runsPrograms, let source = self.environment.realCredentialSource {
             self.progress.console.warnOfRealCredentials(from: source)
         }
-        try self.runbook.use([])
-        let maker = TableMaker(self.cluster.state, on: self.loop)
+        try self.runbook.switchClients(to: [])
+        let maker = TableCreator(self.cluster.state, on: self.loop)
         if case .load(let load) = self.plan.traffic {
             let names = [load.table] + load.idleTables
             let regions = self.cluster.state.regions.map(\.name)
-            try await maker.make(names.map { self.plan.shaped(load.table($0, in: regions)) })
-            for region in try await self.functions.missing(load.triggers) {
-                try await self.setUp(LoadFunctions.command(in: region))
+            try await maker.createTables(names.map { self.plan.applyingConsistency(to: load.table($0, in: regions)) })
+            for region in try await self.functions.regionsWithoutTrigger(among: load.triggers) {
+                try await self.setUp(LoadTriggers.command(in: region))
             }
         }
         for file in self.plan.tables {
             let path = file.hasPrefix("/") ? file : self.plan.directory + "/" + file
-            for line in try await maker.make(from: path, shaped: self.plan.shaped) {
-                self.progress.say(line)
+            for line in try await maker.createTables(from: path, transform: self.plan.applyingConsistency) {
+                self.progress.log(line)
             }
         }
         guard let setup = self.plan.setup else { return }
-        self.progress.say("setup: \(setup)")
+        self.progress.log("setup: \(setup)")
         try await self.setUp(setup)
     }
 
     private func setUp(_ line: String) async throws(ClusterError) {
-        let program = try self.shell(line)
+        let program = try self.startShell(line)
         self.program = program
         self.setups.append(program)
-        let end = await program.ended()
+        let end = await program.waitForExit()
         self.program = nil
         guard end == .status(0) else {
             throw ClusterError(
@@ -229,8 +229,8 @@ import UserText
         }
     }
 
-    private func shell(_ line: String, isClient: Bool = false) throws(ClusterError) -> RunProgram {
-        try RunProgram(
+    private func startShell(_ line: String, isClient: Bool = false) throws(ClusterError) -> ManagedProgram {
+        try ManagedProgram(
             [line],
             isLine: true,
             in: self.plan.directory,
@@ -247,8 +247,8 @@ import UserText
         }
         let groups = Dictionary(grouping: heads, by: \.barrier.request).sorted { $0.key < $1.key }
         if let plan = self.plan.probe {
-            if let port = plan.port, isHeld(port: port) {
-                self.progress.say("port \(port) is already in use; the probe will call that server")
+            if let port = plan.port, hasListener(port: port) {
+                self.progress.log("port \(port) is already in use; the probe will call that server")
             }
             try self.startTraffic()
             guard await self.startProbe(plan) else { return }
@@ -261,7 +261,7 @@ import UserText
             throw error
         }
         for (request, heads) in groups {
-            self.startConcurrently { await self.takeSteps(heads.map(\.index), at: request) }
+            self.startConcurrently { await self.runSteps(heads.map(\.index), at: request) }
         }
     }
 
@@ -269,12 +269,12 @@ import UserText
         self.live = LiveTraffic(self.cluster.records[0], since: self.loop.now)
         switch self.plan.traffic {
         case .program(let line):
-            self.progress.say("program: \(line)")
-            self.program = try self.shell(line, isClient: true)
-        case .command(let words):
-            self.progress.say("program: \(words.joined(separator: " "))")
-            self.program = try RunProgram(
-                words,
+            self.progress.log("program: \(line)")
+            self.program = try self.startShell(line, isClient: true)
+        case .command(let arguments):
+            self.progress.log("program: \(arguments.joined(separator: " "))")
+            self.program = try ManagedProgram(
+                arguments,
                 isLine: false,
                 in: Files.currentDirectory,
                 self.environment.program,
@@ -282,9 +282,9 @@ import UserText
                 on: self.loop
             )
         case .load(let load):
-            self.progress.say("load: \(load.text)")
+            self.progress.log("load: \(load.text)")
             if !self.plan.cachedRegions.isEmpty {
-                self.progress.say(
+                self.progress.log(
                     "the load uses caches: the rates below count only requests that reach "
                         + "the tables"
                 )
@@ -298,10 +298,10 @@ import UserText
             )
             self.load = generator
             self.steps.load = generator
-            self.runbook.onUse = { generator.use($0) }
+            self.runbook.onUse = { generator.setTables($0) }
             generator.start()
         case nil where self.plan.probe != nil: break
-        case nil: self.progress.say("no program: measuring all clients of the cluster")
+        case nil: self.progress.log("no program: measuring all clients of the cluster")
         }
     }
 
@@ -311,9 +311,9 @@ import UserText
         let directory = plan.directory ?? self.plan.directory
         let probe = Probe(plan, environment: lines, directory: directory, on: self.loop)
         self.probe = probe
-        self.progress.say("probe: \(Escape.terminal(plan.text)), \(plan.callsPerSecond)/s")
+        self.progress.log("probe: \(Escape.terminal(plan.text)), \(plan.callsPerSecond)/s")
         let begun = self.loop.now
-        var saidAt = begun
+        var reportedAt = begun
         while !self.isInterrupted {
             let start = self.loop.now
             guard let failure = await probe.tryOnce() else {
@@ -329,9 +329,9 @@ import UserText
                     "the probe never succeeded, so no fault was injected: \(end ?? failure.text)"
                 return false
             }
-            if self.loop.now > saidAt + .seconds(5) {
-                saidAt = self.loop.now
-                self.progress.say("waiting for the probe to succeed: \(failure.text)")
+            if self.loop.now > reportedAt + .seconds(5) {
+                reportedAt = self.loop.now
+                self.progress.log("waiting for the probe to succeed: \(failure.text)")
             }
             await self.loop.sleep(milliseconds: 200)
         }
@@ -339,18 +339,18 @@ import UserText
     }
 
     private func waitForFirstRequest() async {
-        let patience: Nanoseconds = .seconds(10)
-        var saidAt = self.loop.now
+        let timeout: Nanoseconds = .seconds(10)
+        var reportedAt = self.loop.now
         while !self.isInterrupted, self.events.firstRequest == nil {
-            self.live.look()
+            self.live.poll()
             if let first = self.live.firstRequest {
                 self.events.firstRequest = first
                 return
             }
             if self.program?.end != nil || self.cluster.isGone { return }
-            if self.loop.now > saidAt + patience {
-                saidAt = self.loop.now
-                self.progress.say("waiting for the program's first request on an item")
+            if self.loop.now > reportedAt + timeout {
+                reportedAt = self.loop.now
+                self.progress.log("waiting for the program's first request on an item")
             }
             await self.loop.sleep(milliseconds: 20)
         }
@@ -370,16 +370,16 @@ import UserText
         step.isFault ? due - min(due, self.faultLead) : due
     }
 
-    /// Runs work beside the steps; ``takeSteps()`` waits for it.
+    /// Runs work beside the steps; ``runSteps()`` waits for it.
     private func startConcurrently(_ work: @escaping @MainLoop () async -> Void) {
-        self.underWay += 1
+        self.inFlight += 1
         MainLoop.start {
             await work()
-            self.underWay -= 1
+            self.inFlight -= 1
         }
     }
 
-    private func takeSteps() async {
+    private func runSteps() async {
         let (steps, origin) = (self.plan.steps, self.origin)
         let heads = steps.indices.filter { steps[$0].pause == nil && steps[$0].request == nil }.map
         {
@@ -387,33 +387,34 @@ import UserText
         }
         for (time, index) in heads.sorted(by: <) {
             guard await self.wait(until: time) else { break }
-            self.steps.name(index, busiest: self.live.busiest ?? self.cluster.state.regions[0].name)
+            self.steps.resolvePlaceholder(in: index, busiest: self.live.busiest ?? self.cluster.state.regions[0].name)
             self.startConcurrently {
                 let end = await self.begin(index, due: origin + steps[index].at)
-                await self.takeChain(after: index, end: end)
+                await self.runChain(after: index, end: end)
             }
         }
-        while self.underWay > 0 {
-            await self.pause()
+        while self.inFlight > 0 {
+            await self.tick()
             if self.loop.now > self.deadline { await self.steps.stopPrograms() }
             // A template may go on for hours.
             if self.isInterrupted || self.program?.end != nil { self.steps.stopTemplates() }
         }
-        // Faults end by themselves; those that commands have made get as long as the commands.
+        // Wait for timed faults to expire; those that commands injected share the commands'
+        // deadline.
         while !self.isInterrupted {
             let isInTime = self.loop.now < self.deadline
-            guard await self.steps.isBroken(or: { $0.remainingMs != nil && isInTime }) else {
+            guard await self.steps.hasActiveFaults(including: { $0.remainingMs != nil && isInTime }) else {
                 return
             }
-            await self.pause()
+            await self.tick()
         }
     }
 
     /// How long a step waits for its request while no other arrives, unless the program is awaited.
     private static let idleMax: Nanoseconds = .seconds(60)
 
-    /// Takes the steps that begin at one request, in the order of the file, and then releases it.
-    private func takeSteps(_ heads: [Int], at request: UInt64) async {
+    /// Runs the steps that begin at one request, in the order of the file, and then releases it.
+    private func runSteps(_ heads: [Int], at request: UInt64) async {
         var isIdle: Bool {
             !self.plan.waitsForProgram && self.events.firstRequest != nil
                 && self.loop.now > self.barriers.countedAt + Self.idleMax
@@ -426,17 +427,17 @@ import UserText
         guard self.barriers.isReached(request), !self.isInterrupted else {
             return await self.skipSteps(heads, at: request)
         }
-        self.live.look()
+        self.live.poll()
         // The history does not have a request that is held.
         self.events.firstRequest =
             self.events.firstRequest ?? self.live.firstRequest ?? self.loop.now
         for index in heads {
             let step = self.plan.steps[index]
             if let barrier = step.barrier { self.barriers.update(barrier) }
-            self.steps.name(index, busiest: self.barriers.status.busiest ?? "")
+            self.steps.resolvePlaceholder(in: index, busiest: self.barriers.status.busiest ?? "")
             self.plannedEnd = max(self.plannedEnd, self.loop.now - self.origin + step.duration)
             let end = await self.begin(index, due: self.loop.now)
-            self.startConcurrently { await self.takeChain(after: index, end: end) }
+            self.startConcurrently { await self.runChain(after: index, end: end) }
         }
         await self.barriers.release(request)
         // The request may have passed before its steps took effect.
@@ -446,18 +447,18 @@ import UserText
     private func skipSteps(_ heads: [Int], at request: UInt64) async {
         await self.barriers.release(request)
         let status = self.barriers.status
-        let count = Figures.count(Int(status.requests), "item request")
+        let count = DisplayFormat.count(Int(status.requests), "item request")
         let reason = "request \(request) was never reached: clients sent only \(count)"
         for index in heads {
-            self.steps.name(index, busiest: status.busiest ?? "(the busiest region)")
+            self.steps.resolvePlaceholder(in: index, busiest: status.busiest ?? "(the busiest region)")
             guard !self.isInterrupted else { continue }
             self.steps.skip(index, because: self.barriers.failure ?? reason)
-            await self.takeChain(after: index, end: self.loop.now)
+            await self.runChain(after: index, end: self.loop.now)
         }
     }
 
-    /// Takes the steps that follow one with `after`; a failure skips the rest.
-    private func takeChain(after first: Int, end firstEnd: Nanoseconds) async {
+    /// Runs the steps that follow one with `after`; a failure skips the rest.
+    private func runChain(after first: Int, end firstEnd: Nanoseconds) async {
         let steps = self.plan.steps
         var end = firstEnd
         for index in steps.indices.dropFirst(first + 1) {
@@ -480,12 +481,12 @@ import UserText
     private func begin(_ index: Int, due: Nanoseconds) async -> Nanoseconds {
         let step = self.plan.steps[index]
         guard step.isFault, step.duration > 0 || step.lostRegion != nil else {
-            await self.take(step, index, due: due)
+            await self.runStep(step, index: index, due: due)
             return self.loop.now
         }
         let end = due + step.duration
         self.startConcurrently {
-            await self.take(step, index, due: due)
+            await self.runStep(step, index: index, due: due)
             if step.request != nil || step.selectsRequests { await self.endFault(index, at: end) }
         }
         guard step.barrier != nil else { return end }
@@ -498,52 +499,52 @@ import UserText
         guard self.steps.results[index].fault != nil else { return }
         var reason: String?
         while self.loop.now < end, reason == nil, !self.isInterrupted, !self.cluster.isGone {
-            await self.pause(until: end)
+            await self.tick(until: end)
             if self.program?.end != nil {
                 reason = "the program has ended"
             } else if self.plan.healsAtLimit, self.verdict.isDowntimeExceeded {
                 reason = "the limits on downtime were exceeded"
             }
         }
-        if let reason { self.progress.say("healing early: \(reason)") }
+        if let reason { self.progress.log("healing early: \(reason)") }
         guard reason != nil || self.plan.steps[index].selectsRequests else { return }
-        await self.steps.end(index, because: reason)
+        await self.steps.endFault(index, because: reason)
     }
 
-    private func take(_ step: ExperimentPlan.Step, _ index: Int, due: Nanoseconds) async {
+    private func runStep(_ step: ExperimentPlan.Step, index: Int, due: Nanoseconds) async {
         let announce = {
-            self.progress.step(self.steps.results[index].step, at: self.loop.now - self.origin)
+            self.progress.logStep(self.steps.results[index].step, at: self.loop.now - self.origin)
         }
         let now = self.loop.now
         if due > now { self.loop.timer(afterNanoseconds: due - now, announce) } else { announce() }
-        await self.steps.take(index, due: due, origin: self.origin) {
+        await self.steps.execute(index, due: due, origin: self.origin) {
             (line) throws(ClusterError) in
-            try self.shell(line)
+            try self.startShell(line)
         }
         if let problem = self.steps.results[index].problem {
-            self.progress.say("✗ \(step.text): \(problem)")
+            self.progress.log("✗ \(step.text): \(problem)")
         }
     }
 
-    /// False when the run is over before.
+    /// Waits until a time; returns false if the run ends first.
     private func wait(until time: Nanoseconds) async -> Bool {
         while self.loop.now < time {
             guard !self.isInterrupted, self.program?.end == nil else { return false }
-            await self.pause(until: time)
+            await self.tick(until: time)
         }
         return !self.isInterrupted
     }
 
-    /// Passes some time, in which the progress is told.
-    func pause(until time: Nanoseconds = .max) async {
+    /// Sleeps briefly, then reads new traffic and reports progress.
+    func tick(until time: Nanoseconds = .max) async {
         let rest = time == .max ? 100 : min(100, (time - min(time, self.loop.now)) / 1_000_000 + 1)
         await self.loop.sleep(milliseconds: rest)
         if self.events.programEndedAt == nil, self.program?.end != nil {
             self.events.programEndedAt = self.loop.now
         }
-        self.live.look()
-        self.progress.glance(at: self.loop.now - min(self.loop.now, self.origin)) {
-            self.live.glance(at: self.loop.now)
+        self.live.poll()
+        self.progress.logTraffic(at: self.loop.now - min(self.loop.now, self.origin)) {
+            self.live.takeCounts(at: self.loop.now)
         }
     }
 }

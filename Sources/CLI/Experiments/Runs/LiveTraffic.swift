@@ -3,14 +3,14 @@ import ExperimentMetrics
 import Glibc
 import History
 
-/// Follows a record while it is written: when the first request came, and how things go now.
+/// Tails a history file to find the first request and the current request counts.
 ///
-/// What is said live is a glance; the figures of the report are measured from the whole record.
+/// These counts are only for progress; the report's metrics come from the whole history.
 struct LiveTraffic {
     struct Region: Equatable {
         var name: String
-        /// Answers since the last look.
-        var good = 0
+        /// The responses since the counts were last taken.
+        var succeeded = 0
         var failed = 0
         /// Requests that wait for more than a second.
         var waiting = 0
@@ -19,17 +19,17 @@ struct LiveTraffic {
     private let path: String
     private var reader = HistoryReader()
     private var position = 0
-    private var judge = AnswerJudge()
+    private var judge = ResponseClassifier()
     /// By id: where and when a request began.
     private var open: [UInt64: (region: RegionRank, time: HistoryTime)] = [:]
     private var counts: [Region] = []
-    /// By region.
+    /// The time of each region's latest failure.
     private var failures: [RegionRank: HistoryTime] = [:]
     /// Requests in all, by rank.
     private(set) var totals: [Int] = []
-    /// The first request that came after the file was first looked at.
+    /// The time of the first request since tailing began.
     private(set) var firstRequest: HistoryTime?
-    /// Requests before this are nobody's business, such as those of a setup.
+    /// The time before which requests, such as those of a setup, are ignored.
     private var since: HistoryTime
 
     private static let chunkBytes = 1 << 20
@@ -37,11 +37,11 @@ struct LiveTraffic {
     init(_ path: String, since: HistoryTime) {
         self.path = path
         self.since = since
-        self.skip()
+        self.seekToEnd()
     }
 
-    /// Reads the first line, which names the regions, and goes on behind the last one.
-    private mutating func skip() {
+    /// Reads the header, which names the regions, and skips past the last complete line.
+    private mutating func seekToEnd() {
         guard let file = fopen(self.path, "rb") else { return }
         defer { fclose(file) }
         var line = [CChar](repeating: 0, count: Self.headerBytesMax)
@@ -55,8 +55,8 @@ struct LiveTraffic {
 
     private static let headerBytesMax = 65_536
 
-    /// Reads what has been added; lines that are no history are left to who measures.
-    mutating func look() {
+    /// Reads appended events; invalid lines are left for the final measurement to report.
+    mutating func poll() {
         let file = Glibc.open(self.path, O_RDONLY | O_CLOEXEC)
         guard file >= 0 else { return }
         defer { close(file) }
@@ -68,24 +68,24 @@ struct LiveTraffic {
             self.position += chunk.count
             var events: [HistoryEvent] = []
             try? self.reader.feed(chunk) { event, _ in events.append(event) }
-            for event in events { self.take(event) }
+            for event in events { self.record(event) }
         }
     }
 
-    private mutating func take(_ event: HistoryEvent) {
-        let isServed = self.judge.take(event, self.reader.names)?.isServed == true
+    private mutating func record(_ event: HistoryEvent) {
+        let isServed = self.judge.classify(event, names: self.reader.names)?.isServed == true
         switch event {
         case .invoke(let invocation):
             self.begin(invocation.id, invocation.region, invocation.time)
-        case .ask(let request): self.begin(request.id, request.region, request.time)
+        case .pageRequest(let request): self.begin(request.id, request.region, request.time)
         case .ok(let completion): self.end(completion.id)
         case .page(let page): self.end(page.id)
-        case .left(let departure):
+        case .abandoned(let departure):
             self.end(departure.id, failedAt: departure.time)
-        case .fail(let refusal):
-            self.end(refusal.id, failedAt: isServed ? nil : refusal.time)
-        case .info(let doubt):
-            self.end(doubt.id, failedAt: isServed ? nil : doubt.time)
+        case .fail(let rejection):
+            self.end(rejection.id, failedAt: isServed ? nil : rejection.time)
+        case .info(let unknown):
+            self.end(unknown.id, failedAt: isServed ? nil : unknown.time)
         default: break
         }
     }
@@ -104,7 +104,7 @@ struct LiveTraffic {
             self.counts[Int(region)].failed += 1
             self.failures[region] = time
         } else {
-            self.counts[Int(region)].good += 1
+            self.counts[Int(region)].succeeded += 1
         }
     }
 
@@ -114,29 +114,29 @@ struct LiveTraffic {
         self.totals = [Int](repeating: 0, count: self.counts.count)
     }
 
-    /// The regions that have been asked, with what happened since the last call.
-    mutating func glance(at now: HistoryTime) -> [Region] {
-        var glance = self.counts
+    /// Returns and resets the counts of the regions that have received requests.
+    mutating func takeCounts(at now: HistoryTime) -> [Region] {
+        var snapshot = self.counts
         for (region, time) in self.open.values where time + 1_000_000_000 < now {
-            glance[Int(region)].waiting += 1
+            snapshot[Int(region)].waiting += 1
         }
         for index in self.counts.indices {
-            self.counts[index].good = 0
+            self.counts[index].succeeded = 0
             self.counts[index].failed = 0
         }
-        return zip(glance, self.totals).filter { $1 > 0 }.map(\.0)
+        return zip(snapshot, self.totals).filter { $1 > 0 }.map(\.0)
     }
 
     /// The region that has received the most requests; nil before the first.
     var busiest: String? { zip(self.counts, self.totals).max { $0.1 < $1.1 }?.0.name }
 
     /// Requests that wait for more than a second.
-    func waiting(at now: HistoryTime) -> Int {
+    func stalledCount(at now: HistoryTime) -> Int {
         self.open.values.count { $0.time + 1_000_000_000 < now }
     }
 
-    /// The regions in which somebody was refused within the last second, or waits for longer.
-    func failing(at now: HistoryTime) -> [String] {
+    /// Returns the regions with a failure in the last second, or a request older than a second.
+    func failingRegions(at now: HistoryTime) -> [String] {
         let before = now - min(now, 1_000_000_000)
         return self.counts.indices.filter { index in
             let region = RegionRank(index)

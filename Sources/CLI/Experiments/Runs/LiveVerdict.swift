@@ -7,19 +7,19 @@ import Primitives
 import TemporaryClusters
 import UserText
 
-/// Shows on the cluster's page how an experiment stands: what is expected, and what it is so far.
+/// Publishes an experiment's expectations and their current values to the dashboard.
 ///
-/// The figures are those of the report, measured again and again from the record as it is by now.
+/// It computes the report's metrics repeatedly from the history so far.
 @MainLoop final class LiveVerdict {
     enum State: String { case preparing, running, settling }
 
-    /// What the run knows better than the record.
-    struct Glance: Sendable {
+    /// The run's state that the history does not contain.
+    struct RunSnapshot: Sendable {
         var state = State.preparing
         var events = RunEvents()
-        /// When something was broken first, on the reference clock.
+        /// The start of the first fault, on the reference clock.
         var faultAt: Nanoseconds?
-        /// Where it is not; nil before the first request.
+        /// The regions whose requests are failing; nil before the first request.
         var unserved: [String]?
         var waiting: Int?
     }
@@ -32,20 +32,20 @@ import UserText
     /// `lose-a-region-3`.
     private let run: String
     private let loop: EventLoop
-    private let look: () -> Glance
-    /// What a load of Atoll's own saw until now; nil for a program.
-    private let attempts: () -> [Attempt]?
+    private let takeSnapshot: () -> RunSnapshot
+    /// Returns the generated load's attempts so far; nil for a program.
+    private let attempts: () -> [ClientAttempt]?
     private var isOver = false
     private var isBusy = false
-    private var isRefused = false
-    /// Another run shows there how it stands.
-    var onRefusal: () -> Void = {}
+    private var isRejected = false
+    /// Called if another run is already publishing to the dashboard.
+    var onRejection: () -> Void = {}
     private var lines: [Line]
     /// Whether the experiment has limits on downtime, and all of them have been exceeded.
     private(set) var isDowntimeExceeded = false
 
     private static let interval: Nanoseconds = .seconds(1)
-    /// Measuring takes a twentieth of the time: the machine is the cluster's.
+    /// Limits measuring to a twentieth of the time, to leave the CPU to the cluster.
     private static let share: Nanoseconds = 20
 
     init(
@@ -53,15 +53,15 @@ import UserText
         _ cluster: RunCluster,
         of directory: RunDirectory,
         on loop: EventLoop,
-        attempts: @escaping () -> [Attempt]?,
-        look: @escaping () -> Glance
+        attempts: @escaping () -> [ClientAttempt]?,
+        takeSnapshot: @escaping () -> RunSnapshot
     ) {
         self.plan = plan
         self.cluster = cluster
         self.previous = directory.previous?.report
         self.run = directory.folder
         self.loop = loop
-        self.look = look
+        self.takeSnapshot = takeSnapshot
         self.attempts = attempts
         self.lines = []
         self.lines = plan.expectations.map { self.line($0, nil) }
@@ -73,7 +73,7 @@ import UserText
             var cost: Nanoseconds = 0
             while !self.isOver {
                 self.isBusy = true
-                let latest = self.look()
+                let latest = self.takeSnapshot()
                 // The end of an outage may depend on the result, so it must not be put off.
                 let isUrgent =
                     self.plan.healsAtLimit && !self.isDowntimeExceeded
@@ -85,8 +85,8 @@ import UserText
                     (measuredAt, cost) = (self.loop.now, self.loop.now - begun)
                 }
                 if !self.isOver {
-                    let glance = self.look()
-                    await self.show(glance, glance.state.rawValue)
+                    let snapshot = self.takeSnapshot()
+                    await self.publish(snapshot, state: snapshot.state.rawValue)
                 }
                 self.isBusy = false
                 await self.loop.sleep(milliseconds: Self.interval / 1_000_000)
@@ -96,16 +96,16 @@ import UserText
 
     func end() { self.isOver = true }
 
-    /// Shows how it ended, the same as the report says.
-    func end(_ judgement: Judgement) async {
+    /// Publishes the final verdict.
+    func end(_ verdict: ExperimentVerdict) async {
         self.isOver = true
-        // What is on its way would come last.
+        // An update in flight would overwrite the final one.
         while self.isBusy { await self.loop.sleep(milliseconds: 10) }
-        self.lines = judgement.lines.map { line in
+        self.lines = verdict.lines.map { line in
             let result = line.result.word == "undecided" ? "open" : line.result.word
             return self.line(line.text, limit: line.limit, measured: line.measured, result)
         }
-        await self.show(self.look(), judgement.result.word)
+        await self.publish(self.takeSnapshot(), state: verdict.result.word)
     }
 
     /// The record may lack requests that are more recent than this.
@@ -114,13 +114,13 @@ import UserText
     /// Measures the record as it is by now on another thread; nil if it cannot be read.
     func evaluate<Value: Sendable>(
         _ events: RunEvents,
-        _ read: @escaping @Sendable (Measures) -> Value
+        _ read: @escaping @Sendable (RunMeasurements) -> Value
     ) async -> Value? {
         var events = events
         events.attempts = self.attempts()
         let (records, now) = (self.cluster.records, self.loop.now)
         events.observation.until = events.observation.until ?? now - Self.recordingDelay
-        return await Aside.run(on: self.loop) { [events] in
+        return await OffLoopWork.run(on: self.loop) { [events] in
             let since = events.firstRequest ?? 0
             return try? read(
                 RealRun.measures(records, events, since: since, now: now, isLive: true)
@@ -137,21 +137,21 @@ import UserText
         guard let readings else { return }
         self.lines = zip(expectations, readings).map { self.line($0, $1) }
         let limits = zip(expectations, readings).filter {
-            [.rto, .unavailable].contains($0.0.subject.figure)
+            [.rto, .unavailable].contains($0.0.subject.metric)
         }
         self.isDowntimeExceeded =
-            !limits.isEmpty && limits.allSatisfy { $0.isBrokenForGood(by: $1) }
+            !limits.isEmpty && limits.allSatisfy { $0.isPermanentlyViolated(by: $1) }
     }
 
-    /// Only what no later event can mend is called broken before the end.
-    private func line(_ expectation: Expectation, _ reading: Reading?) -> Line {
+    /// Describes an expectation, which counts as failed early only if it can no longer pass.
+    private func line(_ expectation: Expectation, _ reading: MetricReading?) -> Line {
         let unit = expectation.subject.unit
-        let isBroken = reading.map { expectation.isBrokenForGood(by: $0) } ?? false
+        let hasFailed = reading.map { expectation.isPermanentlyViolated(by: $0) } ?? false
         return self.line(
             expectation.text,
-            limit: FigureText.text(expectation.limit, unit),
-            measured: reading.flatMap { $0.value == nil ? nil : FigureText.text($0, unit) },
-            isBroken ? "broken" : "open"
+            limit: RunMetricFormat.text(expectation.limit, unit),
+            measured: reading.flatMap { $0.value == nil ? nil : RunMetricFormat.text($0, unit) },
+            hasFailed ? "broken" : "open"
         )
     }
 
@@ -168,18 +168,18 @@ import UserText
         }
     }
 
-    private func show(_ glance: Glance, _ state: String) async {
+    private func publish(_ snapshot: RunSnapshot, state: String) async {
         let progress = SupervisorAPI.ExperimentProgress {
-            ($0.title, $0.state, $0.faultAtNs) = (self.plan.title, state, glance.faultAt)
-            ($0.isServed, $0.unserved) = (glance.unserved?.isEmpty, glance.unserved ?? [])
-            $0.waiting = glance.waiting.map { UInt64(clamping: $0) }
+            ($0.title, $0.state, $0.faultAtNs) = (self.plan.title, state, snapshot.faultAt)
+            ($0.isServed, $0.unserved) = (snapshot.unserved?.isEmpty, snapshot.unserved ?? [])
+            $0.waiting = snapshot.waiting.map { UInt64(clamping: $0) }
             ($0.expectations, $0.again) = (self.lines, "atoll replay " + Escape.shell(self.run))
         }
-        // Nobody needs to see it: the run goes on all the same.
-        let answer = await self.cluster.show(progress)
-        if answer == 409, !self.isRefused {
-            self.isRefused = true
-            self.onRefusal()
+        // The run continues even if publishing fails.
+        let response = await self.cluster.publishProgress(progress)
+        if response == 409, !self.isRejected {
+            self.isRejected = true
+            self.onRejection()
         }
     }
 }

@@ -14,8 +14,8 @@ extension LoadPlan {
     }
 
     /// Describes one of the load's tables.
-    func table(_ name: String, in regions: [String]) -> TableDescription {
-        var table = TableDescription(name, key: "pk", in: regions)
+    func table(_ name: String, in regions: [String]) -> TableCreationPlan {
+        var table = TableCreationPlan(name, key: "pk", in: regions)
         if !self.triggers.isEmpty {
             table.request["StreamSpecification"] = [
                 "StreamEnabled": true, "StreamViewType": "NEW_AND_OLD_IMAGES",
@@ -25,11 +25,10 @@ extension LoadPlan {
     }
 }
 
-/// Makes requests at the times that were planned, however long answers take.
+/// Generates an open-loop load: requests start on schedule, however slow the responses are.
 ///
-/// A client that waits for an answer before it asks again would measure one failure where many
-/// users had one. So each request has an intended start, from which its latency counts, and those
-/// for which there is no room are counted as failed.
+/// A closed loop would measure one failure where many users had one. Latency therefore counts from
+/// each request's intended start, and requests beyond the concurrency limit count as failed.
 @MainLoop final class LoadGenerator {
     nonisolated static let table = "atoll-load"
 
@@ -37,10 +36,10 @@ extension LoadPlan {
     private let clients: [LoadClient]
     private let endpoints: [LoadEndpoint]
     private var timer: LoopTimer?
-    /// What clients saw of caches until now.
+    /// The clients' cache accesses so far.
     private(set) var caches = CacheLog()
 
-    /// - Throws: that the cluster lacks a cache which clients are to go through.
+    /// Creates the clients, and throws if the cluster lacks a cache that they must use.
     init(
         _ plan: LoadPlan,
         _ cluster: ClusterState,
@@ -70,7 +69,7 @@ extension LoadPlan {
             }
         }
         for client in self.clients {
-            client.onVisit = { [weak self] in self?.caches.visits.append($0) }
+            client.onCacheAccess = { [weak self] in self?.caches.accesses.append($0) }
         }
     }
 
@@ -83,30 +82,30 @@ extension LoadPlan {
         }
     }
 
-    /// From now on the first table is read, and all are written.
-    func use(_ tables: [String]) { for client in self.clients { client.tables = tables } }
+    /// Makes clients read the first table and write to all.
+    func setTables(_ tables: [String]) { for client in self.clients { client.tables = tables } }
 
-    /// Those who ask one region ask another one from now on; what is under way stays where it is.
+    /// Moves a region's clients to another region; requests in flight are unaffected.
     func failOver(from: String, to: String) throws(ClusterError) {
         let moving = self.clients.filter { $0.endpoint.region == from }
         guard let endpoint = self.endpoints.first(where: { $0.region == to }), !moving.isEmpty
         else { throw ClusterError("cannot fail clients over from \(from) to \(to)", hint: "") }
-        for client in moving { client.turn(to: endpoint) }
+        for client in moving { client.switchEndpoint(to: endpoint) }
         self.caches.failovers.append((self.loop.now, endpoint.rank))
     }
 
-    /// What was asked until now.
-    var attempts: [Attempt] { self.clients.flatMap(\.attempts) }
+    /// The requests so far.
+    var attempts: [ClientAttempt] { self.clients.flatMap(\.attempts) }
 
-    /// Makes no more requests, and gives those under way their time.
-    func stop() async -> [Attempt] {
+    /// Stops sending, and waits for requests in flight to finish or time out.
+    func stop() async -> [ClientAttempt] {
         self.timer?.cancel()
-        await self.loop.sleep(milliseconds: Attempt.patience / 1_000_000 + 50)
+        await self.loop.sleep(milliseconds: ClientAttempt.timeout / 1_000_000 + 50)
         return self.clients.flatMap { $0.finish() }
     }
 }
 
-/// Where a region's clients ask: at its own port, its cache's plain endpoint, or a global one.
+/// The endpoint of a region's clients: the region's own, its cache's, or the global one.
 private struct LoadEndpoint {
     var region: String
     var rank: UInt8
@@ -118,10 +117,10 @@ private struct LoadEndpoint {
 private final class LoadClient {
     private let loop: EventLoop
     private let plan: LoadPlan
-    /// Where they are at home.
+    /// The clients' home region.
     private let region: String
     private(set) var endpoint: LoadEndpoint
-    var onVisit: (CacheLog.Visit) -> Void = { _ in }
+    var onCacheAccess: (CacheLog.Access) -> Void = { _ in }
     private let interval: UInt64
     private var nextStart: UInt64 = 0
     /// Tells this run's writes from those of others in the same cluster.
@@ -132,9 +131,9 @@ private final class LoadClient {
     private var random: SplitMix64
     private var idle: [KeepAliveConnection] = []
     private var busyCount = 0
-    private(set) var attempts: [Attempt] = []
+    private(set) var attempts: [ClientAttempt] = []
 
-    /// Requests under way; what comes beyond finds no room.
+    /// The limit on requests in flight, beyond which new ones fail.
     private static let busyMax = 2_000
 
     init(
@@ -152,7 +151,7 @@ private final class LoadClient {
         self.random = SplitMix64(seed: UInt64(endpoint.rank) + 1)
     }
 
-    func turn(to endpoint: LoadEndpoint) {
+    func switchEndpoint(to endpoint: LoadEndpoint) {
         self.endpoint = endpoint
         for connection in self.idle { connection.close() }
         self.idle = []
@@ -165,7 +164,7 @@ private final class LoadClient {
 
     func makeDueRequests() {
         while self.nextStart <= self.loop.now {
-            self.request(at: self.nextStart)
+            self.sendRequest(at: self.nextStart)
             self.nextStart += self.interval
         }
     }
@@ -177,12 +176,12 @@ private final class LoadClient {
             return self.plan.items == .shared ? "\(number)" : "\(self.region)-\(number)"
         }
         if !isRead { self.writeCount += 1 }
-        let place = isRead ? 1 + number % max(1, self.writeCount) : self.writeCount
-        return "\(self.region)-\(self.run)-\(place)"
+        let index = isRead ? 1 + number % max(1, self.writeCount) : self.writeCount
+        return "\(self.region)-\(self.run)-\(index)"
     }
 
-    /// A write to several tables is served when all of them have it.
-    private func request(at start: UInt64) {
+    /// Sends one request; a write to several tables succeeds only if all of them accept it.
+    private func sendRequest(at start: UInt64) {
         self.count += 1
         let mayWrite = self.plan.writers?.contains(self.region) ?? true
         let isRead = self.random.next() % 100 < UInt64(self.plan.reads) || !mayWrite
@@ -191,25 +190,25 @@ private final class LoadClient {
         var body: JSONValue = isRead ? ["Key": ["pk": pk]] : ["Item": ["pk": pk, "w": write]]
         if isRead, self.plan.readsStrongly { body["ConsistentRead"] = true }
         let endpoint = self.endpoint
-        let place = self.attempts.count
+        let index = self.attempts.count
         let kind: RequestKind = isRead ? .getItem : .putItem
-        self.attempts.append(Attempt(start: start, region: endpoint.rank, kind: kind))
+        self.attempts.append(ClientAttempt(start: start, region: endpoint.rank, kind: kind))
         guard self.busyCount < Self.busyMax else {
-            self.attempts[place].end = start
-            self.attempts[place].answer = .failed
+            self.attempts[index].end = start
+            self.attempts[index].outcome = .failed
             return
         }
         let tables = self.tables.prefix(isRead ? 1 : .max)
-        var (open, worst) = (tables.count, Attempt.Answer.served)
+        var (open, worst) = (tables.count, ClientAttempt.Outcome.served)
         for table in tables {
             let body = body.adding(["TableName": .string(table)])
-            self.ask(isRead ? "GetItem" : "PutItem", body, until: start + Attempt.patience) {
+            self.send(isRead ? "GetItem" : "PutItem", body, until: start + ClientAttempt.timeout) {
                 reply in
-                let answer: Attempt.Answer =
+                let response: ClientAttempt.Outcome =
                     reply.map { $0.status == 200 || $0.isConflict ? .served : .failed } ?? .none
                 if endpoint.isCache, let reply, reply.status == 200 {
-                    self.onVisit(
-                        CacheLog.Visit(
+                    self.onCacheAccess(
+                        CacheLog.Access(
                             !isRead ? .write : reply.isHit ? .hit : .miss,
                             Span(start, self.loop.now),
                             in: endpoint.rank,
@@ -219,15 +218,15 @@ private final class LoadClient {
                     )
                 }
                 open -= 1
-                if answer.rawValue > worst.rawValue { worst = answer }
+                if response.rawValue > worst.rawValue { worst = response }
                 guard open == 0 else { return }
-                self.attempts[place].end = self.loop.now
-                self.attempts[place].answer = worst
+                self.attempts[index].end = self.loop.now
+                self.attempts[index].outcome = worst
             }
         }
     }
 
-    private func ask(
+    private func send(
         _ operation: String,
         _ body: JSONValue,
         until deadline: UInt64,
@@ -238,14 +237,14 @@ private final class LoadClient {
         let isOwn = self.plan.reconnects > 0 && self.random.next() % 100 < self.plan.reconnects
         let connection =
             (isOwn ? nil : self.idle.popLast()) ?? KeepAliveConnection(port: port, on: self.loop)
-        var question = HTTPRequestBuilder.dynamoDB(operation, host: "127.0.0.1:\(port)")
+        var builder = HTTPRequestBuilder.dynamoDB(operation, host: "127.0.0.1:\(port)")
         // A global endpoint learns from it where the client is.
         let scope = "local/20260101/\(self.endpoint.region)/dynamodb/aws4_request"
-        question.setHeader(
+        builder.setHeader(
             "Authorization",
             "AWS4-HMAC-SHA256 Credential=\(scope), SignedHeaders=host, Signature=0"
         )
-        connection.send(question.bytes(body: body.serialized()), until: deadline) { reply in
+        connection.send(builder.bytes(body: body.serialized()), until: deadline) { reply in
             self.busyCount -= 1
             done(reply)
             guard reply != nil, !isOwn, port == self.endpoint.port else {
@@ -255,7 +254,7 @@ private final class LoadClient {
         }
     }
 
-    func finish() -> [Attempt] {
+    func finish() -> [ClientAttempt] {
         for connection in self.idle { connection.close() }
         return self.attempts
     }

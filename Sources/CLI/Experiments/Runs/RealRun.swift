@@ -18,30 +18,30 @@ struct RealRun {
 
     private struct Outcome: Sendable {
         var events: RunEvents
-        var measures: Measures
-        var judgement: Judgement
-        var kept = Kept()
+        var measures: RunMeasurements
+        var verdict: ExperimentVerdict
+        var artifacts = Artifacts()
     }
 
-    /// What other commands want of a run, as JSON; nil where its cluster did not tell.
-    struct Kept: Sendable {
-        var film: [UInt8]?
+    /// The JSON that other commands need from a run; nil where the cluster did not provide it.
+    struct Artifacts: Sendable {
+        var timeline: [UInt8]?
         var traffic: [UInt8]?
 
-        /// In place of those of an earlier repetition.
+        /// Writes the files, replacing those of an earlier repetition.
         func write(to directory: RunDirectory) {
-            for (bytes, path) in [(self.film, directory.film), (self.traffic, directory.traffic)] {
+            for (bytes, path) in [(self.timeline, directory.timeline), (self.traffic, directory.traffic)] {
                 try? Files.remove(path)
                 if let bytes { try? Files.write(bytes, to: path) }
             }
         }
     }
 
-    /// What is kept of one run, and whether somebody ended it; its record and its data go.
+    /// Runs the experiment and returns its report and artifacts, then deletes its history and data.
     func report(
         in directory: RunDirectory,
         _ identity: RunIdentity
-    ) throws(ClusterError) -> (report: JSONValue, kept: Kept, isInterrupted: Bool) {
+    ) throws(ClusterError) -> (report: JSONValue, kept: Artifacts, isInterrupted: Bool) {
         defer {
             try? Files.remove(directory.record)
             try? Files.remove(directory.cluster)
@@ -54,10 +54,10 @@ struct RealRun {
             plan: self.plan,
             events: outcome.events,
             measures: outcome.measures,
-            judgement: outcome.judgement,
+            verdict: outcome.verdict,
             previous: directory.previous?.report
         ).json()
-        return (report, outcome.kept, outcome.events.isInterrupted)
+        return (report, outcome.artifacts, outcome.events.isInterrupted)
     }
 
     @MainLoop private func outcome(
@@ -72,8 +72,8 @@ struct RealRun {
                 cluster = try await RunCluster.running(name, on: loop)
                 replication = try await self.checkSettings(of: cluster)
             } else {
-                let count = Figures.count(self.plan.topology.regions.count, "region")
-                self.progress.say("starting \(count)")
+                let count = DisplayFormat.count(self.plan.topology.regions.count, "region")
+                self.progress.log("starting \(count)")
                 try self.prepare(directory)
                 cluster = try await RunCluster.start(
                     self.plan.topology,
@@ -84,23 +84,23 @@ struct RealRun {
                     on: loop
                 )
             }
-            self.progress.say("dashboard  http://127.0.0.1:\(cluster.state.controlPort)")
+            self.progress.log("dashboard  http://127.0.0.1:\(cluster.state.controlPort)")
             let run = ExperimentRun(self.plan, directory, cluster, self.progress, on: loop)
             do throws(ClusterError) {
                 var events = try await run.run()
                 events.replication = replication
                 let traffic = await cluster.traffic()
-                var outcome = try await self.judge(
+                var outcome = try await self.evaluate(
                     events,
                     cluster.records,
                     since: cluster.isOwn ? 0 : since,
                     on: loop
                 )
-                outcome.kept.traffic = traffic
-                await run.verdict.end(outcome.judgement)
+                outcome.artifacts.traffic = traffic
+                await run.verdict.end(outcome.verdict)
                 let seconds = cluster.isOwn ? Self.day : (loop.now - since) / 1_000_000_000 + 1
-                // Whoever wants the verdict gets it without the film, too.
-                outcome.kept.film = await cluster.film(lastSeconds: seconds)
+                // The verdict does not depend on the timeline.
+                outcome.artifacts.timeline = await cluster.timeline(lastSeconds: seconds)
                 await run.releaseCluster()
                 return .success(outcome)
             } catch {
@@ -136,25 +136,25 @@ struct RealRun {
         )
     }
 
-    /// Judges while the cluster still runs, so that its page can show the verdict.
-    @MainLoop private func judge(
+    /// Computes the verdict while the cluster still runs, so that the dashboard can show it.
+    @MainLoop private func evaluate(
         _ events: RunEvents,
         _ records: [String],
         since: Nanoseconds,
         on loop: EventLoop
     ) async throws(ClusterError) -> Outcome {
         let (plan, now) = (self.plan, loop.now)
-        return try await Aside.run(on: loop) {
+        return try await OffLoopWork.run(on: loop) {
             Result { () throws(ClusterError) in
                 let found = try Self.measures(records, events, since: since, now: now)
                 let measures = plan.withAlarms(found)
-                let judgement = Judgement(plan, events, measures)
-                return Outcome(events: events, measures: measures, judgement: judgement)
+                let verdict = ExperimentVerdict(plan, events, measures)
+                return Outcome(events: events, measures: measures, verdict: verdict)
             }
         }.get()
     }
 
-    /// More seconds than a film has.
+    /// A number of seconds that exceeds any timeline's length.
     private static let day: UInt64 = 86_400
 
     private func prepare(_ directory: RunDirectory) throws(ClusterError) {
@@ -175,18 +175,19 @@ struct RealRun {
         since: Nanoseconds,
         now: Nanoseconds,
         isLive: Bool = false
-    ) throws(ClusterError) -> Measures {
+    ) throws(ClusterError) -> RunMeasurements {
         let (log, names) = try RunLog.read(records, until: now)
         let stoppedAt = events.programStoppedAt ?? .max
         var attempts = (events.attempts ?? log.attempts).filter {
-            // Who waits, and not for long yet, tells nothing so far; nor who was ended meanwhile.
-            let isOpen = $0.end == .max || $0.answer == .none && $0.end >= stoppedAt
-            return !isOpen || $0.start + Attempt.patience < min($0.end, now)
+            // Ignore requests that had not timed out by now, or by the time their program was
+            // stopped.
+            let isOpen = $0.end == .max || $0.outcome == .none && $0.end >= stoppedAt
+            return !isOpen || $0.start + ClientAttempt.timeout < min($0.end, now)
         }
         for index in attempts.indices where isLive && attempts[index].end == .max {
             attempts[index].end = now
         }
-        return Measures(
+        return RunMeasurements(
             log,
             names,
             attempts: attempts,

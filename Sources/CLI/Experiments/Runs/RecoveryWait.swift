@@ -4,21 +4,21 @@ import Primitives
 /// Decides how long a run keeps its traffic going after the last step.
 struct RecoveryWait: Sendable {
     private let start: Nanoseconds
-    private let subjects: [Subject]
+    private let subjects: [MetricSelector]
     private let limit: Nanoseconds
     private let mayFailBack: Bool
     let earliestEnd: Nanoseconds
 
     /// Clients get at least this long, also after their failback.
     private static let least: Nanoseconds = .seconds(2)
-    /// After a region is lost for good, a client may still stall each time it retries there.
+    /// After a region is lost permanently, a client may still stall each time it retries there.
     private static let leastAfterLoss: Nanoseconds = .seconds(10)
     private static let failbackMax: Nanoseconds = .seconds(10)
 
     init(_ plan: ExperimentPlan, since start: Nanoseconds) {
-        let subjects = plan.expectations.map(\.subject).filter { $0.figure == .rto }
+        let subjects = plan.expectations.map(\.subject).filter { $0.metric == .rto }
         self.start = start
-        self.subjects = subjects + (plan.probe == nil ? [] : [Subject(.rto)])
+        self.subjects = subjects + (plan.probe == nil ? [] : [MetricSelector(.rto)])
         self.limit = plan.recoveryLimit ?? 0
         self.mayFailBack = !plan.hasLoad && plan.lostRegions.isEmpty
         self.earliestEnd = start + (plan.lostRegions.isEmpty ? Self.least : Self.leastAfterLoss)
@@ -32,7 +32,7 @@ struct RecoveryWait: Sendable {
     }
 
     /// Returns what the run is still waiting for; nil if it can end.
-    func reason(_ measures: Measures, at now: Nanoseconds) -> String? {
+    func reasonToWait(_ measures: RunMeasurements, at now: Nanoseconds) -> String? {
         let down = self.subjects.flatMap(measures.downtimes).compactMap(\.unfinished)
         // While the limit may still be met, a later recovery changes the verdict.
         let isOpen =
@@ -48,7 +48,7 @@ struct RecoveryWait: Sendable {
             return now < min(time, self.start + Self.failbackMax) + Self.least ? reason : nil
         }
         let isServed = measures.attempts.contains {
-            $0.answer == .served && $0.end + Self.least > now
+            $0.outcome == .served && $0.end + Self.least > now
         }
         return isServed && now < self.start + Self.failbackMax ? reason : nil
     }

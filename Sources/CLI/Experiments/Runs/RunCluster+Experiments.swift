@@ -46,8 +46,8 @@ extension RunCluster {
         return ((first..<first + 10).contains(block) ? block + 1 : first) * 500
     }
 
-    /// Waits until health checks have decided on each region by the tables that there are now.
-    func awaitChecks() async throws(ClusterError) {
+    /// Waits until every region's health check state reflects the current tables.
+    func awaitHealthChecks() async throws(ClusterError) {
         var route = try await self.call(SupervisorAPI.routing, timeoutMilliseconds: 10_000)
         for _ in 0...route.threshold {
             await self.loop.sleep(milliseconds: route.intervalMs + route.timeoutMs)
@@ -61,11 +61,11 @@ extension RunCluster {
         try await self.call(SupervisorAPI.diff, .init { $0.waitMs = 60_000 }).result
     }
 
-    /// What its global endpoint has done lately.
-    func routes() async -> [RouteChange] {
+    /// Returns the global endpoint's recent routing changes.
+    func routeChanges() async -> [RouteChange] {
         guard let status = try? await self.call(SupervisorAPI.routing, timeoutMilliseconds: 10_000)
         else {
-            return [RouteChange(.forgotten, at: .max)]
+            return [RouteChange(.logTruncated, at: .max)]
         }
         let events: [RouteEvent] = status.events.compactMap {
             guard let kind = RouteEvent.Kind(rawValue: $0.kind) else { return nil }

@@ -9,7 +9,7 @@ import Simulation
 import Topology
 import UserText
 
-/// `atoll run`: breaks a cluster while a program uses it, measures, and gives a verdict.
+/// `atoll run`: injects faults while a program uses a cluster, measures, and gives a verdict.
 struct RunCommand {
     private let command: ParsedCommand
     private let console: Console
@@ -41,10 +41,10 @@ struct RunCommand {
             plan.expectations = try self.expectations(command, plan)
             plan.expectationsByKind = [:]
         }
-        try self.chooseKind(command, of: &plan)
+        try self.chooseConsistency(command, of: &plan)
         try self.chooseReplication(command, of: &plan)
         try self.chooseProbe(command, of: &plan)
-        let progress = RunProgress(console, isForPrograms: command.has("--json"))
+        let progress = RunProgress(console, isJSON: command.has("--json"))
         return try RunCommand(
             command: command,
             console: console,
@@ -85,8 +85,8 @@ struct RunCommand {
         throw UsageError("a probe cannot be simulated", hint: "Omit \(option).")
     }
 
-    /// Takes `--consistency`; a plan that is not of both kinds is of one afterwards.
-    private static func chooseKind(_ command: ParsedCommand, of plan: inout ExperimentPlan)
+    /// Applies `--consistency`, and specializes the plan for one mode unless it uses both.
+    private static func chooseConsistency(_ command: ParsedCommand, of plan: inout ExperimentPlan)
         throws(UsageError)
     {
         if let word = command.value("--consistency") {
@@ -96,15 +96,15 @@ struct RunCommand {
                     hint: "For example: --consistency both"
                 )
             }
-            // A run is held against the one before it, which should be of its kind.
+            // A run is compared with the previous one of its name, which must use the same mode.
             if choice != .both, choice != plan.consistency ?? .eventual { plan.name += "-\(word)" }
             plan.consistency = choice
         }
-        if plan.consistency?.kinds.contains(.strong) == true, let why = plan.obstacleToStrength {
+        if plan.consistency?.kinds.contains(.strong) == true, let why = plan.mrscBlocker {
             throw UsageError(why, hint: "For example: atoll run strong-or-fast")
         }
         guard plan.consistency == .both else {
-            plan = plan.on(plan.isStrong ? .strong : .eventual)
+            plan = plan.with(consistency: plan.isStrong ? .strong : .eventual)
             return
         }
         guard let option = ["--both", "--cluster"].first(where: command.has) else { return }
@@ -114,7 +114,7 @@ struct RunCommand {
         )
     }
 
-    /// Those of the command line, in place of the file's.
+    /// Parses the `--expect` options, which replace the file's expectations.
     private static func expectations(
         _ command: ParsedCommand,
         _ plan: ExperimentPlan
@@ -127,7 +127,7 @@ struct RunCommand {
         }
     }
 
-    /// The file that was named, with the program behind `--` in place of its own.
+    /// Loads the named experiment; a program after `--` replaces the file's.
     private static func plan(
         _ command: ParsedCommand,
         regions: [String]?,
@@ -138,11 +138,11 @@ struct RunCommand {
             let path = try ExperimentFiles.standard.path(of: name)
             try ExperimentFiles.requireFile(path)
             let home = command.value("--region") ?? regions?.first
-            if var file = try TemplateFile.read(path, home: home) {
+            if var file = try FISTemplateFile.read(path, home: home) {
                 file.region = command.value("--region")
                 let hasProgram = !command.program.isEmpty || command.has("--probe")
-                plan = try .around(file, at: path, regions: regions, hasProgram: hasProgram)
-                if command.has("--probe") { plan.expectations = ExperimentPlan.ofServices }
+                plan = try .fromTemplate(file, at: path, regions: regions, hasProgram: hasProgram)
+                if command.has("--probe") { plan.expectations = ExperimentPlan.defaultServiceExpectations }
             } else {
                 plan = try .read(path, time: time)
             }
@@ -159,23 +159,23 @@ struct RunCommand {
 
     private func run() throws(UsageError) -> Int32 {
         raiseFileDescriptorLimit()
-        try self.refuseWhatCountsForNothing()
+        try self.rejectInapplicableOptions()
         let seeds = try self.seeds()
         let count = try self.repetitions()
         do throws(ClusterError) {
-            let directory = try RunDirectory.make(self.plan.name)
+            let directory = try RunDirectory.createNext(self.plan.name)
             if self.command.has("--both") {
-                return try self.compareHosts(directory, seed: seeds.lowerBound)
+                return try self.compareSimulatedWithReal(directory, seed: seeds.lowerBound)
             }
             let report =
                 self.plan.consistency == .both
-                ? try self.compareKinds(seeds, count) : try self.report(seeds, count, directory)
+                ? try self.compareConsistencyModes(seeds: seeds, count: count) : try self.report(seeds: seeds, count: count, in: directory)
             try ReportFiles.write(report, to: directory)
-            self.tell(report, directory)
+            self.printReport(report, directory)
             return ReportFiles.exitCode(report)
         } catch {
             self.console.error(error.message, hint: error.hint)
-            return ExitCode.undecided
+            return ExitCode.inconclusive
         }
     }
 
@@ -194,7 +194,7 @@ struct RunCommand {
         return span
     }
 
-    /// Those of the cluster that is named; none that does not run, which the run will say.
+    /// Returns the regions of `--cluster`; nil if it is not running, which the run reports later.
     private static func regions(_ command: ParsedCommand) -> [String]? {
         command.value("--cluster").flatMap { try? ClusterDirectory.running(named: $0) }?
             .regions.map(\.name)
@@ -202,8 +202,8 @@ struct RunCommand {
 
     private var isSimulated: Bool { self.command.has("--simulate") || self.command.has("--seeds") }
 
-    /// Else a verdict would seem to be about what was asked.
-    private func refuseWhatCountsForNothing() throws(UsageError) {
+    /// Rejects options that would be ignored, so that the verdict does not appear to reflect them.
+    private func rejectInapplicableOptions() throws(UsageError) {
         let isBoth = self.command.has("--both")
         if self.command.has("--repeat"), self.isSimulated || isBoth {
             throw UsageError(
@@ -253,16 +253,16 @@ struct RunCommand {
         return first...last
     }
 
-    private func line(isReal: Bool) -> String {
-        var words = ["atoll", "run"] + self.command.positionals
+    private func commandLine(isReal: Bool) -> String {
+        var arguments = ["atoll", "run"] + self.command.positionals
         let options = isReal ? ["--cluster", "--expect", "--region", "--minute"] : ["--expect"]
         for option in options + ["--time", "--replication"] + ProbePlan.options {
-            words += self.command.values(option).flatMap { [option, $0] }
+            arguments += self.command.values(option).flatMap { [option, $0] }
         }
-        if let choice = self.plan.consistency { words += ["--consistency", choice.rawValue] }
-        words += ["--wait", "--immediate", "--isolate"].filter(self.command.has)
-        if !self.command.program.isEmpty { words += ["--"] + self.command.program }
-        return words.map(Escape.shell).joined(separator: " ")
+        if let choice = self.plan.consistency { arguments += ["--consistency", choice.rawValue] }
+        arguments += ["--wait", "--immediate", "--isolate"].filter(self.command.has)
+        if !self.command.program.isEmpty { arguments += ["--"] + self.command.program }
+        return arguments.map(Escape.shell).joined(separator: " ")
     }
 
     private func identity(seed: UInt64? = nil) -> RunIdentity {
@@ -272,47 +272,47 @@ struct RunCommand {
             title: self.plan.title,
             host: seed == nil ? "real" : "simulation",
             seed: seed.map { "\($0)" },
-            startedAt: RunIdentity.moment(TimeText.now),
-            repeating: [
-                self.line(isReal: seed == nil) + (seed.map { " --simulate --seeds \($0)" } ?? "")
+            startedAt: RunIdentity.isoTime(TimeText.now),
+            repeatCommands: [
+                self.commandLine(isReal: seed == nil) + (seed.map { " --simulate --seeds \($0)" } ?? "")
             ]
         )
     }
 
-    // MARK: Hosts
+    // MARK: Real and simulated runs
 
-    private func report(_ seeds: ClosedRange<UInt64>, _ count: Int, _ directory: RunDirectory)
+    private func report(seeds: ClosedRange<UInt64>, count: Int, in directory: RunDirectory)
         throws(ClusterError) -> JSONValue
     {
         let reports =
             self.isSimulated
-            ? try self.simulate(seeds, directory) : try self.repeated(count, directory)
+            ? try self.simulate(seeds, directory) : try self.runRepeatedly(count, directory)
         return ReportSeries(reports: reports).json
     }
 
-    /// Each kind has a run of its own, which can be replayed and priced.
-    private func compareKinds(_ seeds: ClosedRange<UInt64>, _ count: Int) throws(ClusterError)
+    /// Runs each consistency mode separately, so that each can be replayed and priced.
+    private func compareConsistencyModes(seeds: ClosedRange<UInt64>, count: Int) throws(ClusterError)
         -> JSONValue
     {
         var reports: [JSONValue] = []
         for kind in Consistency.allCases {
-            self.progress.say("on \(kind.rawValue) tables")
+            self.progress.log("on \(kind.rawValue) tables")
             var one = self
-            one.plan = self.plan.on(kind)
+            one.plan = self.plan.with(consistency: kind)
             one.plan.name += "-\(kind.rawValue)"
-            let directory = try RunDirectory.make(one.plan.name)
-            let report = try one.report(seeds, count, directory)
+            let directory = try RunDirectory.createNext(one.plan.name)
+            let report = try one.report(seeds: seeds, count: count, in: directory)
             try ReportFiles.write(report, to: directory)
-            // Who interrupts one run wants no other.
+            // An interrupt cancels the remaining runs.
             if report["isInterrupted"] == true { return report }
             reports.append(report)
         }
         let host = self.isSimulated ? " --seeds \(seeds.lowerBound)..\(seeds.upperBound)" : ""
-        let line = self.line(isReal: !self.isSimulated) + host
-        return SideBySide(name: self.plan.name, reports: reports, line: line).json
+        let line = self.commandLine(isReal: !self.isSimulated) + host
+        return ConsistencyComparison(name: self.plan.name, reports: reports, line: line).json
     }
 
-    private func repeated(
+    private func runRepeatedly(
         _ count: Int,
         _ directory: RunDirectory
     ) throws(ClusterError) -> [JSONValue] {
@@ -323,12 +323,12 @@ struct RunCommand {
         )
         var reports: [JSONValue] = []
         for number in 1...count {
-            if count > 1 { self.progress.say("run \(number) of \(count)") }
+            if count > 1 { self.progress.log("run \(number) of \(count)") }
             let (report, kept, isInterrupted) = try run.report(in: directory, self.identity())
             reports.append(report)
-            // Film and traffic are of the run that the report tells of.
+            // Keep the timeline and traffic of the run that the report shows.
             if ReportSeries(reports: reports).worst == number - 1 { kept.write(to: directory) }
-            // Who interrupts one run wants no other.
+            // An interrupt cancels the remaining runs.
             if isInterrupted { break }
         }
         return reports
@@ -339,36 +339,36 @@ struct RunCommand {
         _ directory: RunDirectory
     ) throws(ClusterError) -> [JSONValue] {
         let progress = self.progress
-        let series = SimulatedSeries(run: try SimulatedRun(self.plan)) { progress.say($0) }
+        let series = SimulatedSeries(run: try SimulatedRun(self.plan)) { progress.log($0) }
         let reports = try series.reports(seeds: seeds) { self.identity(seed: $0) }
         let broken = reports.first { $0["verdict"]?.string == "broken" }
         let worst = ReportSeries(reports: reports).worst.map { reports[$0] }
         let shown = worst?["seed"]?.string.flatMap { UInt64($0) }
-        let kept = KeptScenario(scenario: series.run.scenario(seed: shown ?? seeds.lowerBound))
+        let kept = SavedScenario(scenario: series.run.scenario(seed: shown ?? seeds.lowerBound))
         try? kept.write(to: directory.scenario)
         guard let seed = broken?["seed"]?.string.flatMap({ UInt64($0) }),
             !self.command.has("--no-shrink"), broken?["isInterrupted"] != true
         else { return reports }
-        self.progress.say("shrinking seed \(seed)")
+        self.progress.log("shrinking seed \(seed)")
         guard let scenario = series.shrunk(seed: seed) else { return reports }
         let path = "\(directory.path)/seed-\(seed).json"
-        try? KeptScenario(scenario: scenario).write(to: path)
-        self.progress.say(
+        try? SavedScenario(scenario: scenario).write(to: path)
+        self.progress.log(
             "smallest scenario with the same failure: "
                 + "atoll sim --replay \(Escape.shell(path)) --draw"
         )
         return reports
     }
 
-    private func compareHosts(
+    private func compareSimulatedWithReal(
         _ directory: RunDirectory,
         seed: UInt64
     ) throws(ClusterError) -> Int32 {
         let simulated = try self.simulate(seed...seed, directory)[0]
-        guard simulated["isInterrupted"] != true else { return ExitCode.undecided }
-        let real = try self.repeated(1, directory)[0]
+        guard simulated["isInterrupted"] != true else { return ExitCode.inconclusive }
+        let real = try self.runRepeatedly(1, directory)[0]
         try ReportFiles.write(real, to: directory)
-        let comparison = HostComparison(simulated: simulated, real: real)
+        let comparison = SimulatedVersusReal(simulated: simulated, real: real)
         if self.command.has("--json") {
             self.console.print(comparison.json)
         } else {
@@ -377,9 +377,9 @@ struct RunCommand {
         return comparison.exitCode
     }
 
-    // MARK: Telling
+    // MARK: Output
 
-    private func tell(_ report: JSONValue, _ directory: RunDirectory) {
+    private func printReport(_ report: JSONValue, _ directory: RunDirectory) {
         if self.command.has("--json") { return self.console.print(report) }
         self.console.print("\n" + ReportView(json: report, style: self.console.style).text)
         self.console.print("  report  \(directory.page)\n")

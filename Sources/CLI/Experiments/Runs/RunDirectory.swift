@@ -4,14 +4,14 @@ public import JSON
 import TemporaryClusters
 import UserText
 
-/// Where a run leaves what it found: `.atoll/runs/NAME-N/`.
+/// The folder with a run's results: `.atoll/runs/NAME-N/`.
 ///
 /// ```
-/// report.html   for people; report.json has all of it, junit.xml the expectations
-/// film.json     what its cluster showed; scenario.json what was simulated: for atoll replay
-/// traffic.json  what its tables were used for: for atoll cost
-/// record/       what clients and replicas saw; gone when it has been measured
-/// cluster/      the run's own cluster; gone when it has stopped
+/// report.html   the report; report.json has all data, and junit.xml the expectations
+/// film.json     the timeline for atoll replay; a simulation has scenario.json
+/// traffic.json  the tables' usage, for atoll cost
+/// record/       the history; deleted once it has been measured
+/// cluster/      the run's own cluster; deleted once it has stopped
 /// ```
 public struct RunDirectory: Sendable {
     public let name: String
@@ -23,8 +23,8 @@ public struct RunDirectory: Sendable {
 
     static var root: String { ClusterDirectory.root + "/runs" }
 
-    /// Makes the next one of a name; nobody else gets the same.
-    public static func make(_ name: String) throws(ClusterError) -> RunDirectory {
+    /// Creates the next folder for a name, which is unique even among concurrent runs.
+    public static func createNext(_ name: String) throws(ClusterError) -> RunDirectory {
         do throws(FileError) {
             try Files.createDirectory(self.root)
         } catch {
@@ -32,14 +32,14 @@ public struct RunDirectory: Sendable {
         }
         let known = self.all(name)
         for old in known where Files.exists(old.cluster) { old.removeLeftovers() }
-        // Attempts that came to no report take the place of none that did.
+        // Prune separately, so that runs without a report never displace those with one.
         for hasReport in [true, false] {
             let alike = known.filter { Files.exists($0.json) == hasReport }
             for old in alike.dropLast(self.keptMax - 1) { try? Files.remove(old.path) }
         }
         let first = (known.last?.number ?? 0) + 1
         for number in first..<(first + 100) {
-            let directory = self.kept(name, number)
+            let directory = self.named(name, number: number)
             if mkdir(directory.path, 0o755) == 0 { return directory }
             guard errno == EEXIST else { break }
         }
@@ -49,24 +49,24 @@ public struct RunDirectory: Sendable {
         )
     }
 
-    /// What a run leaves that was killed; one that is under way keeps its own.
+    /// Deletes the cluster and history of a killed run, but not of one that is still running.
     private func removeLeftovers() {
         let isRunning = Files.names(in: self.cluster).contains { name in
-            let place = ClusterDirectory(path: "\(self.cluster)/\(name)")
-            return ClusterState.read(from: place)?.isRunning ?? false
+            let directory = ClusterDirectory(path: "\(self.cluster)/\(name)")
+            return ClusterState.read(from: directory)?.isRunning ?? false
         }
-        guard !isRunning, Files.modified(self.path) < Self.anHourAgo else { return }
+        guard !isRunning, Files.modificationTime(self.path) < Self.anHourAgo else { return }
         try? Files.remove(self.cluster)
         try? Files.remove(self.record)
     }
 
-    /// A run that has just begun has no state yet.
+    /// The age threshold for leftovers, because a run that has just begun has no state file yet.
     private static var anHourAgo: Int { Int(TimeText.now) - 3_600_000_000_000 }
 
     /// Every run of a name, the oldest first.
     static func all(_ name: String) -> [RunDirectory] {
         Files.names(in: self.root).filter { $0.hasPrefix(name + "-") }.compactMap { file in
-            Int(file.dropFirst(name.count + 1)).map { self.kept(name, $0) }
+            Int(file.dropFirst(name.count + 1)).map { self.named(name, number: $0) }
         }.sorted { $0.number < $1.number }
     }
 
@@ -79,10 +79,10 @@ public struct RunDirectory: Sendable {
             let isMeant = word.map { $0 == run.name || $0 == run.folder }
             return (isMeant ?? true) && Files.exists(run.json) && isWanted(run)
         }
-        return wanted.max { Files.modified($0.json) < Files.modified($1.json) }
+        return wanted.max { Files.modificationTime($0.json) < Files.modificationTime($1.json) }
     }
 
-    /// What those runs here are called that have a report.
+    /// The names of the runs that have a report.
     public static var names: [String] {
         let files = Files.names(in: self.root).filter { Files.exists("\(root)/\($0)/report.json") }
         let names = files.compactMap { file in
@@ -91,8 +91,8 @@ public struct RunDirectory: Sendable {
         return Set(names).sorted()
     }
 
-    /// That ``latest(_:where:)`` has found none.
-    public static func lack(of word: String?) -> ClusterError {
+    /// Returns the error for a run that ``latest(_:where:)`` did not find.
+    public static func notFoundError(for word: String?) -> ClusterError {
         let names = self.names
         return ClusterError(
             word.map { "unknown run \($0)" } ?? "there are no runs in this folder",
@@ -102,11 +102,11 @@ public struct RunDirectory: Sendable {
         )
     }
 
-    private static func kept(_ name: String, _ number: Int) -> RunDirectory {
+    private static func named(_ name: String, number: Int) -> RunDirectory {
         RunDirectory(name: name, number: number, path: "\(self.root)/\(name)-\(number)")
     }
 
-    /// One that nobody keeps.
+    /// Creates a temporary folder for a run that is not saved.
     public static func temporary() throws(ClusterError) -> RunDirectory {
         RunDirectory(name: "demo", number: 0, path: try Files.createTemporaryDirectory("demo"))
     }
@@ -123,7 +123,7 @@ public struct RunDirectory: Sendable {
     public var page: String { self.path + "/report.html" }
     var junit: String { self.path + "/junit.xml" }
     public var traffic: String { self.path + "/traffic.json" }
-    public var film: String { self.path + "/film.json" }
+    public var timeline: String { self.path + "/film.json" }
     public var scenario: String { self.path + "/scenario.json" }
 
     /// The run before this one that has a report.

@@ -4,48 +4,48 @@ import EventLoop
 import TemporaryClusters
 import Topology
 
-/// The variables of what a run starts.
+/// The environment variables of the processes that a run starts.
 @MainLoop struct RunEnvironment {
-    /// Of the program under test, whose calls of DynamoDB go through a global endpoint if there is
-    /// one.
+    /// The environment of the program under test, which uses the global endpoint if there is one.
     let program: ClientEnvironment
-    /// Of the setup and of steps: a key that they disable must not be one of AWS.
+    /// The environment of setup and step commands, which redirects KMS so they cannot disable a
+    /// real key.
     let commands: ClientEnvironment
-    /// The cluster asks for a key, and whoever has started the run had none of it.
-    let isKeyLacking: Bool
+    /// Whether the cluster requires an access key and the user's environment has none for it.
+    let isKeyMissing: Bool
     /// Where programs would find credentials that AWS may accept, or nil if there are none.
     let realCredentialSource: String?
 
     init(_ plan: ExperimentPlan, _ cluster: RunCluster, _ directory: RunDirectory) {
         let state = cluster.state
-        // One that runs already has its own, whatever the experiment says.
+        // A running cluster's topology overrides the experiment's.
         let file = ClusterDirectory(path: state.directory).topologyFile
         let topology = (try? Topology.load(nameOrPath: file, defaultName: "atoll")) ?? plan.topology
-        let door = Admittance(topology.security, directory: state.directory, read: fileBytes)
-        let address = door.address(state.gatewayPort)
+        let access = ClusterClientAccess(topology.security, directory: state.directory, read: fileBytes)
+        let address = access.address(state.gatewayPort)
         let own = ClientEnvironment.current
         let region = plan.topology.region(plan.topology.defaultRegion).name
-        let folder = Files.directory(of: Program.ownPath)
+        let folder = Files.directory(of: AtollBinary.ownPath)
         // A cluster that checks signatures supplies its own key, which AWS rejects.
         let hasClusterKey = topology.security.signatures == .checked
-        var granted = door.granted(to: own)
+        var granted = access.addingCredentials(to: own)
         if plan.isIsolated {
             granted = (hasClusterKey ? granted : granted.withDummyKey)
                 .withoutCredentialProviders(in: directory.path)
         }
-        let shared = granted.pointing(to: address, region: region)
+        let shared = granted.settingEndpoint(address, region: region)
             .setting([
-                // Commands of the program mean this cluster, in whichever folder they begin.
+                // The program's `atoll` commands must find this cluster from any folder.
                 "ATOLL_DIR": cluster.isOwn ? directory.cluster : ClusterDirectory.root,
                 Runbook.variable: Files.absolute(directory.tablesInUse),
                 "PATH": "\(own["PATH"] ?? ""):\(folder)",
             ])
         let port = plan.isRouted ? state.globalPort ?? state.gatewayPort : state.gatewayPort
-        self.program = shared.setting(["AWS_ENDPOINT_URL_DYNAMODB": door.address(port)])
+        self.program = shared.setting(["AWS_ENDPOINT_URL_DYNAMODB": access.address(port)])
         self.commands = shared.setting([
             "AWS_ENDPOINT_URL_KMS": own["AWS_ENDPOINT_URL_KMS"] ?? address
         ])
-        self.isKeyLacking = door.isKeyLacking(in: own)
+        self.isKeyMissing = access.isKeyMissing(in: own)
         self.realCredentialSource =
             (hasClusterKey ? shared.withDummyKey : shared).realCredentialSource
     }

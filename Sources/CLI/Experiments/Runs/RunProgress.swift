@@ -3,53 +3,53 @@ import ControlAPI
 import Glibc
 import Primitives
 
-/// Tells people how a run goes, beside what its program prints.
+/// Prints a run's progress to standard error.
 @MainLoop public final class RunProgress {
     nonisolated let console: Console
     private nonisolated var style: TextStyle { self.console.errorStyle }
-    /// Programs read standard output: then everything for people goes to the other one.
-    let isForPrograms: Bool
-    private var lastGlance: Nanoseconds = 0
+    /// Whether standard output is reserved for JSON, so that programs print to standard error.
+    let isJSON: Bool
+    private var lastTrafficLog: Nanoseconds = 0
 
-    private static let glanceEvery: Nanoseconds = .seconds(5)
+    private static let trafficLogInterval: Nanoseconds = .seconds(5)
 
-    public nonisolated init(_ console: Console, isForPrograms: Bool) {
+    public nonisolated init(_ console: Console, isJSON: Bool) {
         self.console = console
-        self.isForPrograms = isForPrograms
+        self.isJSON = isJSON
     }
 
-    /// Another run begins its own clock.
-    func begin() { self.lastGlance = 0 }
+    /// Resets the clock for a new run.
+    func begin() { self.lastTrafficLog = 0 }
 
-    /// Where a program prints; nil for our own output.
-    var programOutput: Int32? { self.isForPrograms ? STDERR_FILENO : nil }
+    /// The descriptor for a program's output; nil inherits standard output.
+    var programOutput: Int32? { self.isJSON ? STDERR_FILENO : nil }
 
-    public nonisolated func say(_ text: String) {
-        self.console.printAside(self.style.dim("atoll │ ") + text + "\n")
+    public nonisolated func log(_ text: String) {
+        self.console.printToStandardError(self.style.dim("atoll │ ") + text + "\n")
     }
 
-    func step(_ step: ExperimentPlan.Step, at time: Nanoseconds) {
+    func logStep(_ step: ExperimentPlan.Step, at time: Nanoseconds) {
         let request = step.barrier.map { "request \($0.request): " } ?? ""
-        self.say(Self.clock(time) + request + self.style.bold("\(step.word) \(step.text)"))
+        self.log(Self.clock(time) + request + self.style.bold("\(step.kindName) \(step.text)"))
     }
 
-    /// What came of a step on tables.
-    func outcome(_ text: String, took span: Nanoseconds, at time: Nanoseconds) {
-        self.say(Self.clock(time) + "   \(text) " + self.style.dim("(\(Figures.duration(span)))"))
+    /// Prints the outcome of a table step.
+    func logOutcome(_ text: String, took span: Nanoseconds, at time: Nanoseconds) {
+        self.log(Self.clock(time) + "   \(text) " + self.style.dim("(\(DisplayFormat.duration(span)))"))
     }
 
-    /// How clients fare, every some seconds.
-    func glance(at time: Nanoseconds, _ regions: () -> [LiveTraffic.Region]) {
-        guard time >= self.lastGlance + Self.glanceEvery else { return }
-        let seconds = max(1, (time - self.lastGlance) / 1_000_000_000)
-        self.lastGlance = time
+    /// Prints each region's request rate and failures, every few seconds.
+    func logTraffic(at time: Nanoseconds, _ regions: () -> [LiveTraffic.Region]) {
+        guard time >= self.lastTrafficLog + Self.trafficLogInterval else { return }
+        let seconds = max(1, (time - self.lastTrafficLog) / 1_000_000_000)
+        self.lastTrafficLog = time
         let texts = regions().map { region in
-            var text = "\(region.name) \(UInt64(region.good) / seconds)/s"
+            var text = "\(region.name) \(UInt64(region.succeeded) / seconds)/s"
             if region.failed > 0 { text += self.style.red(" \(region.failed) failed") }
             if region.waiting > 0 { text += self.style.red(" \(region.waiting) waiting") }
             return text
         }
-        self.say(Self.clock(time) + texts.joined(separator: "   "))
+        self.log(Self.clock(time) + texts.joined(separator: "   "))
     }
 
     private static func clock(_ time: Nanoseconds) -> String {

@@ -12,7 +12,7 @@ struct SimulatedCaches {
     let plan: CachePlan?
     let failovers: [WorkloadPlan.Failover]
 
-    /// - Throws: that the load would mean something else than on a real cluster.
+    /// Plans the caches, and throws if the load would behave differently than on a real cluster.
     init(_ plan: ExperimentPlan, _ load: LoadPlan) throws(FaultError) {
         let regions = plan.topology.regions
         let clusters = regions.indices.compactMap { rank -> CachePlan.Cluster? in
@@ -37,8 +37,8 @@ struct SimulatedCaches {
         }.sorted { $0.at < $1.at }
     }
 
-    /// A simulation's history is that of its clients, so that it has the hits.
-    func log(of report: Simulation.Report, _ record: RunLog, _ names: HistoryNames) -> CacheLog {
+    /// Builds the cache log from the simulation's client-side history, which includes hits.
+    func log(of report: Simulation.SimulationReport, _ record: RunLog, _ names: HistoryNames) -> CacheLog {
         var log = CacheLog()
         guard let regions = self.plan?.clusters.map({ RegionRank($0.region) }) else { return log }
         log.failovers = self.failovers.map {
@@ -47,8 +47,8 @@ struct SimulatedCaches {
         for operation in record.evidence.operations
         where operation.outcome == .ok && regions.contains(operation.region) {
             let isHit = report.cacheHits.contains(operation.id)
-            log.visits.append(
-                CacheLog.Visit(
+            log.accesses.append(
+                CacheLog.Access(
                     operation.kind.isWrite ? .write : isHit ? .hit : .miss,
                     Span(operation.invokedAt, operation.returnedAt),
                     in: operation.region,

@@ -43,7 +43,7 @@ extension SimulatedFaults {
             throw .notSimulated("faults for selected requests are not simulated behind a cache")
         }
         try self.requireLoadTable(selector.table)
-        guard selector.index == nil else { throw Self.lackOfIndexes }
+        guard selector.index == nil else { throw Self.noIndexError }
         var fault = effect
         if let region = selector.region { fault.region = try self.targets.region(region) }
         if let key = selector.key { fault.keys = try self.keys(matching: key) }
@@ -80,7 +80,7 @@ extension SimulatedFaults {
     }
 
     /// The region and the key whose leader a fault names.
-    func place(of leader: FaultSpec.Leader, in spec: FaultSpec) throws(FaultError) -> (
+    func regionAndKey(of leader: FaultSpec.Leader, in spec: FaultSpec) throws(FaultError) -> (
         region: Int, key: Int
     ) {
         if case .slow = spec { throw .notSimulated("slow links of the leader are not simulated") }
@@ -136,7 +136,7 @@ extension SimulatedFaults {
         )
     }
 
-    static var lackOfIndexes: FaultError { .notSimulated("the simulated load has no index") }
+    static var noIndexError: FaultError { .notSimulated("the simulated load has no index") }
 }
 
 extension LoadPlan {

@@ -4,10 +4,9 @@ import Primitives
 import Simulation
 import Topology
 
-/// A step's fault as the simulation knows it: often several at once.
+/// Translates a step's fault to one or more simulated faults.
 ///
-/// It reads the same request that a real cluster would be sent, so that a file means the same on
-/// both.
+/// It reads the request that a real cluster would receive, so a file means the same in both.
 struct SimulatedFaults {
     let topology: Topology
     private(set) var targets: FaultTargets
@@ -18,7 +17,7 @@ struct SimulatedFaults {
     /// How long a process takes to start again.
     private static let restartTime: Nanoseconds = .milliseconds(300)
 
-    /// A restart says none, and takes its time.
+    /// Returns a step's duration; a restart specifies none and takes ``restartTime``.
     static func duration(of step: ExperimentPlan.Step) -> Nanoseconds {
         guard case .fault(let request?) = step.action, request.kind == .restart else {
             return step.duration
@@ -53,7 +52,7 @@ struct SimulatedFaults {
 
     private func faults(ofStep spec: FaultSpec) throws(FaultError) -> [Simulation.Fault] {
         guard let leader = spec.leader else { return try self.faults(spec) }
-        let (region, key) = try self.place(of: leader, in: spec)
+        let (region, key) = try self.regionAndKey(of: leader, in: spec)
         var standIn = self
         standIn.targets.leader = self.regionOfNode.firstIndex(of: region)
         return try standIn.faults(spec).map { .onLeader(region: region, key: key, $0) }
@@ -100,15 +99,15 @@ struct SimulatedFaults {
                 )
             }
             let regions = self.topology.regions.indices
-            return Simulation.Fault.denial(of: try targets.region(options.region), among: regions)
+            return Simulation.Fault.replicationDenial(of: try targets.region(options.region), among: regions)
         case .endpoint(let options):
             if let selector = options.selector { return [try self.rule(options, selector)] }
             let region = try targets.region(options.region)
-            return [.endpoint(region: region, try self.trouble(options))]
-        // The `RoutePlan` simulates this fault.
+            return [.endpoint(region: region, try self.endpointFault(options))]
+        // The `GlobalEndpointPlan` simulates this fault.
         case .emptyDNS: return []
         case .request(let options): return [try self.rule(options)]
-        case .pauseIndex: throw Self.lackOfIndexes
+        case .pauseIndex: throw Self.noIndexError
         case .pauseStream(let options): return try self.pauses(options)
         case .disk:
             let fault = try FaultModel.Fault(spec, targets)
@@ -126,11 +125,11 @@ struct SimulatedFaults {
     private func cacheFaults(of target: String, freezes: Bool) -> [Simulation.Fault]? {
         var faults: [Simulation.Fault] = []
         for (rank, region) in self.topology.regions.enumerated() {
-            for place in 0..<(region.dax?.nodeCount ?? 0) {
-                let name = DaxSettings.nodeName(region: region.name, place: place)
+            for index in 0..<(region.dax?.nodeCount ?? 0) {
+                let name = DaxSettings.nodeName(region: region.name, index: index)
                 guard target == name || target == region.name + "-dax" else { continue }
                 faults.append(
-                    .cache(region: rank, place: place, freezes ? .freeze : .crash)
+                    .cache(region: rank, place: index, freezes ? .freeze : .crash)
                 )
             }
         }
@@ -147,7 +146,7 @@ struct SimulatedFaults {
         let loss = UInt32(clamping: options.lossPpm)
         let bandwidth = options.bandwidth
         return (options.oneWay ? pairs : pairs + pairs.map { ($1, $0) }).map { from, to in
-            var settings = self.link(from, to)
+            var settings = self.link(from: from, to: to)
             settings.latency += latency
             settings.jitter += jitter
             settings.lossPerMillion = max(settings.lossPerMillion, loss)
@@ -156,19 +155,19 @@ struct SimulatedFaults {
         }
     }
 
-    private func link(_ from: Int, _ to: Int) -> LinkSettings {
+    private func link(from: Int, to: Int) -> LinkSettings {
         self.topology.linkSettings(
             from: self.topology.regions[from].nodes[0],
             to: self.topology.regions[to].nodes[0]
         )
     }
 
-    /// Links get slower by regions only.
+    /// Returns the region pairs between two sides, since only whole regions' links can be slowed.
     private func regionPairs(_ a: [Int], _ b: [Int]) throws(FaultError) -> [(Int, Int)] {
         let sides = [a, b].map { nodes in Set(nodes.map { self.regionOfNode[$0] }).sorted() }
         for (nodes, regions) in zip([a, b], sides) {
-            let whole = self.regionOfNode.indices.filter { regions.contains(self.regionOfNode[$0]) }
-            guard nodes.count == whole.count else {
+            let all = self.regionOfNode.indices.filter { regions.contains(self.regionOfNode[$0]) }
+            guard nodes.count == all.count else {
                 throw FaultError.notSimulated(
                     "slow links between individual nodes are not simulated"
                 )
@@ -197,17 +196,17 @@ struct SimulatedFaults {
 
     // MARK: Regions
 
-    private func trouble(_ options: FaultSpec.Endpoint) throws(FaultError) -> EndpointTrouble {
+    private func endpointFault(_ options: FaultSpec.Endpoint) throws(FaultError) -> SimulatedEndpointFault {
         let outage = try Outage(options, of: .endpoint, among: OutageShape.ofEndpoints)
-        let trouble = EndpointTrouble(
+        let fault = SimulatedEndpointFault(
             outage.shape.rawValue,
             latency: outage.latency,
             deliversInFlight: outage.inFlight == .deliver
         )
-        guard let trouble else {
+        guard let fault else {
             throw FaultError.notSimulated("the shape \(outage.shape.rawValue) is not simulated")
         }
-        return trouble
+        return fault
     }
 
     /// Applies the same effects as `Fault` does on a real cluster.
@@ -215,8 +214,8 @@ struct SimulatedFaults {
         let region = try self.targets.region(options.region)
         let nodes = try self.targets.nodes(options.region)
         let others = self.topology.regions.indices.filter { $0 != region }
-        let endpoint = { (trouble: EndpointTrouble) in
-            Simulation.Fault.endpoint(region: region, trouble)
+        let endpoint = { (fault: SimulatedEndpointFault) in
+            Simulation.Fault.endpoint(region: region, fault)
         }
         let outage = try Outage(
             options,
@@ -226,13 +225,13 @@ struct SimulatedFaults {
         )
         let silence = endpoint(outage.inFlight == .deliver ? .holding : .silent)
         switch outage.shape {
-        case .dead: return [endpoint(.refuse), .regionCrash(region: region)]
+        case .dead: return [endpoint(.reject), .regionCrash(region: region)]
         case .silent:
             let cache = self.cacheFaults(of: options.region + "-dax", freezes: true)
             return [silence] + nodes.map { .freeze(node: $0) } + (cache ?? [])
         case .cut: return [silence, .regionIsolate(region: region)]
-        case .refuse:
-            return [endpoint(.refuse)]
+        case .reject:
+            return [endpoint(.reject)]
                 + others.flatMap { other -> [Simulation.Fault] in
                     [
                         .pauseReplication(from: region, to: other),
@@ -244,7 +243,7 @@ struct SimulatedFaults {
             return [endpoint(.slow(outage.latency))]
                 + others.flatMap { other in
                     [(region, other), (other, region)].map { from, to in
-                        var settings = self.link(from, to)
+                        var settings = self.link(from: from, to: to)
                         settings.latency += outage.latency
                         return .link(from: from, to: to, settings)
                     }

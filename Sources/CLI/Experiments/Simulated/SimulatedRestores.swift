@@ -5,28 +5,28 @@ import Primitives
 import Simulation
 import Topology
 
-/// The steps on tables that a simulation knows: backups of the load's table, and restores of it.
+/// The table steps that a simulation supports: backups and restores of the load's table.
 ///
-/// Simulated clients have one table, and what they ask is planned before the run.
+/// Simulated clients use one table, and their requests are planned before the run.
 struct SimulatedRestores {
-    /// Nil without such steps.
+    /// The backup plan; nil without backup steps.
     private(set) var backups: BackupPlan?
-    /// For each restore: the place of its step.
-    private var places: [Int] = []
+    /// The index of each restore's step.
+    private var stepIndexes: [Int] = []
 
-    /// - Throws: what of the steps cannot be simulated.
+    /// Plans the restores, and throws if a table step cannot be simulated.
     init(_ plan: ExperimentPlan, of table: String) throws(FaultError) {
         let regions = plan.topology.regions.map(\.name)
         var backups = BackupPlan(continuousIn: [])
-        for (place, step) in plan.steps.enumerated() {
+        for (index, step) in plan.steps.enumerated() {
             guard let work = step.table, work.watched == nil else { continue }
             let region = regions.firstIndex(of: work.region) ?? 0
-            var moment = step.at
+            var restoreTime = step.at
             switch work.action {
             case .backUp where work.table == table:
                 if !backups.continuousIn.contains(region) { backups.continuousIn.append(region) }
                 continue
-            case .restore(_, .time(let time)) where work.table == table: moment = time
+            case .restore(_, .time(let time)) where work.table == table: restoreTime = time
             case .restore(_, .latest) where work.table == table: break
             default:
                 throw .notSimulated(
@@ -34,38 +34,38 @@ struct SimulatedRestores {
                         + "are back-up and restore of \(table)"
                 )
             }
-            let isKept = plan.steps.contains {
-                $0.table?.action == .backUp && $0.table?.region == work.region && $0.at <= moment
+            let isCovered = plan.steps.contains {
+                $0.table?.action == .backUp && $0.table?.region == work.region && $0.at <= restoreTime
             }
-            guard isKept, moment <= step.at else {
+            guard isCovered, restoreTime <= step.at else {
                 throw FaultError(
                     "\"\(step.text)\" has a restore time that no backup covers",
                     hint: "Begin with {at: 0s, do: back-up \(table) in \(work.region)}."
                 )
             }
             backups.restores.append(
-                PlannedRestore(at: step.at, region: region, to: moment, into: region)
+                PlannedRestore(at: step.at, region: region, to: restoreTime, into: region)
             )
-            self.places.append(place)
+            self.stepIndexes.append(index)
         }
-        guard !self.places.contains(where: { plan.steps.dropFirst($0 + 1).first?.pause != nil })
+        guard !self.stepIndexes.contains(where: { plan.steps.dropFirst($0 + 1).first?.pause != nil })
         else {
             throw .notSimulated("a simulated step cannot wait for a restore to finish")
         }
         if !backups.continuousIn.isEmpty { self.backups = backups }
     }
 
-    /// Enters what became of the restores.
-    func tell(_ reports: [RestoreReport], to events: inout RunEvents) {
-        for (number, place) in self.places.enumerated() {
+    /// Records the outcome of each restore.
+    func record(_ reports: [RestoreReport], into events: inout RunEvents) {
+        for (number, index) in self.stepIndexes.enumerated() {
             guard number < reports.count, let ended = reports[number].ended else {
-                events.steps[place].problem = "the backups did not cover the restore time"
+                events.steps[index].problem = "the backups did not cover the restore time"
                 continue
             }
-            events.steps[place].endedAt = ended.nanoseconds
-            events.steps[place].outcome =
-                Figures.count(reports[number].items, "item") + "; reading them took no virtual time"
-            events.findings.note(.restore, ended.since(reports[number].began))
+            events.steps[index].endedAt = ended.nanoseconds
+            events.steps[index].outcome =
+                DisplayFormat.count(reports[number].items, "item") + "; reading them took no virtual time"
+            events.findings.record(.restore, ended.since(reports[number].began))
         }
     }
 }

@@ -7,7 +7,7 @@ import Primitives
 import Simulation
 import Topology
 
-extension RoutePlan {
+extension GlobalEndpointPlan {
     /// The global endpoint of an experiment in virtual time; nil without one.
     init?(_ plan: ExperimentPlan, _ load: LoadPlan) throws(FaultError) {
         guard let settings = plan.topology.routing else { return nil }
@@ -20,7 +20,7 @@ extension RoutePlan {
         var controls = RoutingControls()
         for step in plan.steps {
             if case .route(let name, let isOn) = step.action {
-                do throws(RoutingControls.Refusal) {
+                do throws(RoutingControls.Rejection) {
                     try controls.set([(name, isOn)], among: names, overridesRule: false)
                 } catch {
                     throw FaultError(
@@ -42,14 +42,14 @@ extension RoutePlan {
 }
 
 extension RouteReport {
-    /// The requests as a real load sees them: by where their clients are, wherever they went.
-    func attempts(_ recorded: [Attempt]) -> [Attempt] {
+    /// Returns the attempts by their clients' home regions, as a real load records them.
+    func attempts(_ recorded: [ClientAttempt]) -> [ClientAttempt] {
         let byStart = Dictionary(recorded.map { ($0.start, $0) }) { first, _ in first }
         return self.requests.compactMap { request in
             let (start, origin) = (request.at.nanoseconds, RegionRank(request.origin))
             guard !request.isUnresolved else {
                 let kind: RequestKind = request.isWrite ? .putItem : .getItem
-                return Attempt(start: start, end: start, region: origin, kind: kind)
+                return ClientAttempt(start: start, end: start, region: origin, kind: kind)
             }
             var attempt = byStart[start]
             attempt?.region = origin

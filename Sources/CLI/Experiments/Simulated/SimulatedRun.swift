@@ -9,48 +9,48 @@ import Simulation
 import TemporaryClusters
 import Topology
 
-/// Runs an experiment in virtual time: the same file, the same figures, a seed for each run.
+/// Runs an experiment in virtual time from a seed, with the same file and metrics as a real run.
 struct SimulatedRun {
     let plan: ExperimentPlan
     private let load: LoadPlan
     private let cluster: ClusterPlan
     private let restores: SimulatedRestores
     /// Valid for every seed unless a step begins at a request.
-    private let timed: Timed
+    private let schedule: StepSchedule
 
     /// The parts of a scenario that depend on the times of the steps.
-    private struct Timed {
+    private struct StepSchedule {
         let plan: ExperimentPlan
         /// The faults of each step.
         let faults: [[PlannedFault]]
         let caches: SimulatedCaches
-        let routes: RoutePlan?
+        let routes: GlobalEndpointPlan?
         /// How long the clients send requests.
         let duration: Nanoseconds
 
         init(_ plan: ExperimentPlan, _ load: LoadPlan) throws(FaultError) {
             self.plan = plan
-            let lossAftermath = plan.simulatedRecoveryWait + SimulatedLoss.margin(of: plan)
+            let lossAftermath = plan.simulatedRecoveryWait + SimulatedRegionLoss.margin(of: plan)
             self.duration =
-                plan.end + (plan.lostRegions.isEmpty ? SimulatedRun.aftermath : lossAftermath)
+                plan.end + (plan.lostRegions.isEmpty ? SimulatedRun.trafficAfterHeal : lossAftermath)
             var steps = plan.steps
             for index in steps.indices where steps[index].lostRegion != nil {
                 steps[index].duration = self.duration - steps[index].at
             }
             self.faults = try SimulatedFaults(plan, load).planned(steps)
             self.caches = try SimulatedCaches(plan, load)
-            self.routes = try RoutePlan(plan, load)
+            self.routes = try GlobalEndpointPlan(plan, load)
         }
     }
 
     /// How long clients go on once everything is healed.
-    private static let aftermath: Nanoseconds = .seconds(3)
+    private static let trafficAfterHeal: Nanoseconds = .seconds(3)
     /// The same limit as for `atoll sim --for`.
     private static let hoursMax: UInt64 = 720
     /// A run keeps its whole history in memory, at about 3 KB per request.
     private static let requestsMax: UInt64 = 20_000_000
 
-    /// - Throws: what of the file cannot be simulated.
+    /// Prepares a run, and throws if any part of the experiment cannot be simulated.
     init(_ plan: ExperimentPlan) throws(ClusterError) {
         guard case .load(let load) = plan.traffic else {
             throw ClusterError(
@@ -58,7 +58,7 @@ struct SimulatedRun {
                 hint: "Write load: {\(plan.topology.regions[0].name): 200/s} in place of program."
             )
         }
-        if let step = plan.steps.first(where: { $0.word == "run" }) {
+        if let step = plan.steps.first(where: { $0.kindName == "run" }) {
             throw ClusterError(
                 "a simulated cluster cannot run \"\(step.text)\"",
                 hint: "Omit --simulate, or remove the step."
@@ -80,7 +80,7 @@ struct SimulatedRun {
                     )
                 }
             }
-            self.timed = try Timed(plan, load)
+            self.schedule = try StepSchedule(plan, load)
             self.restores = try SimulatedRestores(plan, of: load.table)
             if load.items == .new { throw .notSimulated("a load of new items is not simulated") }
         } catch {
@@ -89,7 +89,7 @@ struct SimulatedRun {
     }
 
     private static func checkSize(duration: Nanoseconds, rate: UInt64) throws(ClusterError) {
-        let length = Figures.longDuration(duration)
+        let length = DisplayFormat.longDuration(duration)
         guard duration <= .seconds(self.hoursMax * 3_600) else {
             throw ClusterError(
                 "the experiment lasts \(length), but a simulation can last at most "
@@ -100,8 +100,8 @@ struct SimulatedRun {
         let requests = duration / .seconds(1) * rate
         guard requests <= self.requestsMax else {
             throw ClusterError(
-                "\(length) at \(rate)/s is \(Figures.grouped(requests)) requests, but a simulation "
-                    + "can hold at most \(Figures.grouped(self.requestsMax))",
+                "\(length) at \(rate)/s is \(DisplayFormat.grouped(requests)) requests, but a simulation "
+                    + "can hold at most \(DisplayFormat.grouped(self.requestsMax))",
                 hint: "Lower the load, shorten the steps, or speed up long timeouts: --time x1000"
             )
         }
@@ -113,17 +113,17 @@ struct SimulatedRun {
         let names = self.plan.topology.regions.map(\.name)
         var workload = WorkloadPlan(regions: self.load.regionsByShare.compactMap(names.firstIndex))
         // Requests must reach the gateway in the order in which they are counted.
-        if self.countsRequests { workload.wayMax = 0 }
+        if self.countsRequests { workload.latencyMax = 0 }
         workload.rate = UInt64(self.load.total)
         workload.hotPercent = 0
         workload.hasHomes = self.load.items != .shared
-        // With homes, each region has its share of them.
+        // With home regions, the keys are divided among the regions.
         workload.keys = self.load.keys ?? self.load.total
         workload.writers = self.load.writers?.compactMap { name in
             self.plan.topology.regions.firstIndex { $0.name == name }
         }
-        workload.timeout = Attempt.patience
-        // An open loop: nobody waits for a free client.
+        workload.timeout = ClientAttempt.timeout
+        // The load is an open loop, so no request may wait for a free client.
         workload.clientsPerRegion = Int(workload.rate) * 2 + 10
         workload.mix = WorkloadPlan.Mix(
             put: UInt64(100 - self.load.reads),
@@ -133,7 +133,7 @@ struct SimulatedRun {
         if !self.load.triggers.isEmpty {
             let regions = self.plan.topology.regions.map(\.name)
             var stream = TablePlan.Stream(
-                showsFormer: true,
+                hasOldImages: true,
                 shardAge: .seconds(3_600),
                 keptFor: nil
             )
@@ -144,8 +144,8 @@ struct SimulatedRun {
     }
 
     /// Gives each step that begins at a request the time at which this seed sends that request.
-    private func timed(seed: UInt64) -> Timed {
-        guard self.countsRequests else { return self.timed }
+    private func schedule(seed: UInt64) -> StepSchedule {
+        guard self.countsRequests else { return self.schedule }
         let traffic = Scenario(seed: seed, plan: self.cluster, workload: self.workload, duration: 0)
         var plan = self.plan
         var times: [UInt64: Nanoseconds] = [1: 0]
@@ -156,69 +156,69 @@ struct SimulatedRun {
             times[request] = time
             plan.steps[index].at += time
         }
-        guard let timed = try? Timed(plan, self.load) else {
+        guard let schedule = try? StepSchedule(plan, self.load) else {
             preconditionFailure("the validity of steps does not depend on their times")
         }
-        return timed
+        return schedule
     }
 
     func scenario(seed: UInt64) -> Scenario {
-        let timed = self.timed(seed: seed)
+        let schedule = self.schedule(seed: seed)
         var scenario = Scenario(
             seed: seed,
             plan: self.cluster,
             workload: self.workload,
-            duration: timed.duration
+            duration: schedule.duration
         )
-        scenario.workload.failovers = timed.caches.failovers
-        scenario.faults = timed.faults.flatMap { $0 }
+        scenario.workload.failovers = schedule.caches.failovers
+        scenario.faults = schedule.faults.flatMap { $0 }
         if self.plan.isStrong {
             let regions = self.plan.topology.regions
-            scenario.strong = StrongPlan(
+            scenario.strong = StrongTablePlan(
                 witness: regions.firstIndex { $0.name == self.plan.witness }
             )
         }
-        scenario.caches = timed.caches.plan
-        scenario.routes = timed.routes
+        scenario.caches = schedule.caches.plan
+        scenario.routes = schedule.routes
         scenario.backups = self.restores.backups
         for step in self.plan.steps {
             guard let work = step.table, let rule = work.watched else { continue }
             let table = work.table == self.load.table ? nil : work.table
-            scenario.watch = PlannedWatch(at: step.at, rule, table: table, in: work.region)
+            scenario.watch = PlannedTimeoutProbe(at: step.at, rule, table: table, in: work.region)
         }
         return scenario
     }
 
-    // MARK: What came of it
+    // MARK: Results
 
-    private static func results(of timed: Timed, _ report: Simulation.Report) -> [StepResult] {
+    private static func results(of schedule: StepSchedule, _ report: Simulation.SimulationReport) -> [StepResult] {
         var first = 0
-        return zip(timed.plan.steps, timed.faults).map { step, faults in
-            let places = first..<first + faults.count
-            first = places.upperBound
+        return zip(schedule.plan.steps, schedule.faults).map { step, faults in
+            let indexes = first..<first + faults.count
+            first = indexes.upperBound
             let begin = report.clientsBegan.nanoseconds + step.at
             let end = begin + SimulatedFaults.duration(of: step)
             var result = StepResult(step: step, begunAt: begin, endedAt: end)
             if step.lostRegion != nil { result.endedAt = nil }
-            let effects = places.reduce(0) { $0 + (report.faultEffects[$1] ?? 0) }
-            if step.selectsRequests { result.note(hits: effects, lack: nil) }
-            if case .deliver = step.action { result.note(delivered: Int(effects)) }
-            if step.fault?.spec.leader != nil, !places.allSatisfy(report.begunFaults.contains) {
+            let effects = indexes.reduce(0) { $0 + (report.faultEffects[$1] ?? 0) }
+            if step.selectsRequests { result.record(hits: effects, reasonIfNone: nil) }
+            if case .deliver = step.action { result.record(delivered: Int(effects)) }
+            if step.fault?.spec.leader != nil, !indexes.allSatisfy(report.begunFaults.contains) {
                 result.problem = "the key had no leader"
             }
             return result
         }
     }
 
-    /// What a run did and showed; nil when the cluster itself went wrong, which is no figure.
-    func result(of report: Simulation.Report) -> (events: RunEvents, measures: Measures)? {
+    /// Returns a run's events and metrics; nil if the simulated cluster failed an internal check.
+    func result(of report: Simulation.SimulationReport) -> (events: RunEvents, measures: RunMeasurements)? {
         guard report.failures.isEmpty, let history = report.history else { return nil }
         let began = report.clientsBegan.nanoseconds
-        let timed = self.timed(seed: report.seed)
-        let cut = began + timed.duration
+        let schedule = self.schedule(seed: report.seed)
+        let cut = began + schedule.duration
         let loss =
             self.plan.lostRegions.isEmpty
-            ? nil : SimulatedLoss(trafficEnd: cut - SimulatedLoss.margin(of: self.plan), cut: cut)
+            ? nil : SimulatedRegionLoss(trafficEnd: cut - SimulatedRegionLoss.margin(of: self.plan), cut: cut)
         var log = RunLog(host: .simulation)
         for event in loss?.events(of: history) ?? history.events {
             guard (try? log.add(event, history.names)) != nil else { return nil }
@@ -229,32 +229,32 @@ struct SimulatedRun {
             events.observation.lostRegions = self.plan.lostRegions
             (events.observation.ending, events.observation.until) = (.complete, loss.trafficEnd)
         }
-        events.steps = Self.results(of: timed, report)
-        self.restores.tell(report.restores, to: &events)
+        events.steps = Self.results(of: schedule, report)
+        self.restores.record(report.restores, into: &events)
         if let (outcome, end) = report.watched,
-            let place = self.plan.steps.firstIndex(where: { $0.table?.watched != nil })
+            let index = self.plan.steps.firstIndex(where: { $0.table?.watched != nil })
         {
-            events.steps[place].endedAt = end.nanoseconds
+            events.steps[index].endedAt = end.nanoseconds
             do throws(ClusterError) {
-                events.steps[place].outcome = try events.findings.note(outcome, self.plan.time)
+                events.steps[index].outcome = try events.findings.record(outcome, timeScale: self.plan.time)
             } catch {
-                events.steps[place].problem = error.message
+                events.steps[index].problem = error.message
             }
         }
-        // As the steps have them: one of them may be many faults of the simulation.
-        let outages = timed.plan.steps.filter(\.isFault).map { step in
+        // Take outages from the steps, since one step may be many simulated faults.
+        let outages = schedule.plan.steps.filter(\.isFault).map { step in
             let begin = began + step.at
             let end = step.lostRegion == nil ? begin + SimulatedFaults.duration(of: step) : nil
             return Outage(name: "", text: step.text, from: begin, until: end)
         }
-        let measures = Measures(
+        let measures = RunMeasurements(
             log,
             history.names,
             attempts: report.routes?.attempts(log.attempts)
                 .filter { $0.start < loss?.trafficEnd ?? .max },
             outages: outages,
             findings: events.findings,
-            caches: timed.caches.log(of: report, log, history.names),
+            caches: schedule.caches.log(of: report, log, history.names),
             routes: report.routes.map { RouteChange.all(of: $0.events) },
             observation: events.observation,
             since: began

@@ -5,12 +5,12 @@ import Primitives
 import SimCommands
 import Simulation
 
-/// Runs an experiment with many seeds, and makes the first that breaks an expectation small.
+/// Runs an experiment with many seeds, and shrinks the first that fails an expectation.
 struct SimulatedSeries {
     let run: SimulatedRun
     let progress: @Sendable (String) -> Void
 
-    /// The checkers' work is that of `atoll sim`.
+    /// The options without checkers, which `atoll sim` runs instead.
     private static var options: SimulationOptions {
         var options = SimulationOptions()
         options.checks = []
@@ -26,17 +26,17 @@ struct SimulatedSeries {
         _ identity: (_ seed: UInt64) -> RunIdentity
     ) throws(ClusterError) -> [JSONValue] {
         var reports: [JSONValue] = []
-        var told = 0
-        var toldAt = monotonicSeconds()
+        var reported = 0
+        var reportedAt = monotonicSeconds()
         var stop: StopSignals?
-        defer { stop?.release() }
+        defer { stop?.unblock() }
         for seed in seeds {
-            if monotonicSeconds() - toldAt > Self.pace {
-                toldAt = monotonicSeconds()
+            if monotonicSeconds() - reportedAt > Self.progressInterval {
+                reportedAt = monotonicSeconds()
                 self.progress("seed \(seed) of \(seeds.upperBound)")
             }
             let report = SimProgress.run(self.run.scenario(seed: seed), Self.options, stop: stop)
-            if stop?.haveCome == true { break }
+            if stop?.isPending == true { break }
             guard let (events, measures) = self.run.result(of: report) else {
                 throw ClusterError(
                     "seed \(seed): the simulated cluster failed an internal check: "
@@ -44,13 +44,13 @@ struct SimulatedSeries {
                     hint: "This is a bug in Atoll. Please report it with the experiment file."
                 )
             }
-            let judgement = Judgement(self.run.plan, events, measures)
-            if judgement.result != .held {
-                told += 1
-                if told <= Self.toldMax {
-                    let label = VerdictLabel(json: judgement.result.word).rawValue
-                    self.progress("seed \(seed): \(label): \(judgement.reason)")
-                } else if told == Self.toldMax + 1 {
+            let verdict = ExperimentVerdict(self.run.plan, events, measures)
+            if verdict.result != .passed {
+                reported += 1
+                if reported <= Self.reportedSeedsMax {
+                    let label = VerdictLabel(json: verdict.result.word).rawValue
+                    self.progress("seed \(seed): \(label): \(verdict.reason)")
+                } else if reported == Self.reportedSeedsMax + 1 {
                     self.progress("… and more; the report lists them all")
                 }
             }
@@ -60,13 +60,13 @@ struct SimulatedSeries {
                     plan: self.run.plan,
                     events: events,
                     measures: measures,
-                    judgement: judgement,
+                    verdict: verdict,
                     previous: nil
                 ).json()
             )
             stop = stop ?? StopSignals()
         }
-        guard stop?.haveCome == true else { return reports }
+        guard stop?.isPending == true else { return reports }
         self.progress("interrupted after \(reports.count) of \(seeds.count) seeds")
         for index in reports.indices { reports[index]["isInterrupted"] = true }
         return reports
@@ -77,7 +77,7 @@ struct SimulatedSeries {
     /// A stop signal ends the search with the smallest scenario found so far.
     func shrunk(seed: UInt64) -> Scenario? {
         let stop = StopSignals()
-        defer { stop.release() }
+        defer { stop.unblock() }
         let trials = ExpectationTrials(run: self.run, stop: stop)
         let shrinker = Shrinker(
             self.run.scenario(seed: seed),
@@ -91,40 +91,40 @@ struct SimulatedSeries {
     }
 
     private static let shrinkingRunsMax = 60
-    /// Seconds between two lines about how far it is.
-    private static let pace = 5.0
-    /// Seeds that are told of on the way.
-    private static let toldMax = 5
+    /// The seconds between progress lines.
+    private static let progressInterval = 5.0
+    /// The maximum number of seeds without a pass that are printed during the series.
+    private static let reportedSeedsMax = 5
 }
 
-/// Runs scenarios whose failure is a broken expectation.
+/// Runs shrinking trials, which fail when an expectation does.
 private struct ExpectationTrials: TrialRunner {
     let run: SimulatedRun
     let stop: StopSignals
-    let width = 1
+    let parallelism = 1
 
-    var isStopped: Bool { self.stop.haveCome }
+    var isStopped: Bool { self.stop.isPending }
 
     mutating func first(
         of scenarios: [Scenario],
         _ options: SimulationOptions,
-        where isWanted: (Trial) -> Bool
-    ) -> (place: Int, trial: Trial)? {
-        for (place, scenario) in scenarios.enumerated() where !self.isStopped {
+        where isWanted: (ShrinkTrial) -> Bool
+    ) -> (place: Int, trial: ShrinkTrial)? {
+        for (index, scenario) in scenarios.enumerated() where !self.isStopped {
             let trial = self.trial(scenario, options)
-            if isWanted(trial) { return (place, trial) }
+            if isWanted(trial) { return (index, trial) }
         }
         return nil
     }
 
-    private func trial(_ scenario: Scenario, _ options: SimulationOptions) -> Trial {
+    private func trial(_ scenario: Scenario, _ options: SimulationOptions) -> ShrinkTrial {
         let report = SimProgress.run(scenario, options, stop: self.stop)
-        var trial = Trial(report)
+        var trial = ShrinkTrial(report)
         trial.failure = nil
         guard let (events, measures) = self.run.result(of: report) else { return trial }
-        let lines = Judgement(self.run.plan, events, measures).lines
-        guard let line = lines.first(where: { $0.result == .broken }) else { return trial }
-        trial.failure = Failure(
+        let lines = ExperimentVerdict(self.run.plan, events, measures).lines
+        guard let line = lines.first(where: { $0.result == .failed }) else { return trial }
+        trial.failure = SimulationFailure(
             source: .checker,
             text: "expectation: \(line.text)",
             at: report.clientsBegan

@@ -18,7 +18,7 @@ extension Verdict {
             if let count = difference.actual?.elementCount,
                 let expected = difference.expected?.elementCount, count != expected
             {
-                return "\(path) has \(Figures.count(count, "element")) instead of \(expected)"
+                return "\(path) has \(DisplayFormat.count(count, "element")) instead of \(expected)"
             }
             let (actual, expected) = (Self.text(difference.actual), Self.text(difference.expected))
             guard actual != expected else { return "\(path) has another value" }

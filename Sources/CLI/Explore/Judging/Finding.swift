@@ -75,7 +75,7 @@ struct Finding: Codable, Sendable {
         let item = exchange.items.dropFirst(position).first ?? nil
         let key = item?.key ?? part?.attributes ?? [:]
         let parts = baseline.second.exchanges.flatMap(\.request.parts)
-        let pattern = KeyShape.pattern(key) { name in
+        let pattern = KeyPatternInference.pattern(key) { name in
             parts.contains { $0.attributes[name] == key[name] }
         }
         self.key = pattern.isEmpty ? nil : pattern
@@ -88,7 +88,7 @@ struct Finding: Codable, Sendable {
         let fingerprints = [frame, exchange.site?.frames[0], nil].map { frame in
             let words = [
                 verdict.kind.rawValue, effect.family, frame.map { "\($0.file):\($0.function)" },
-                self.operation, table, self.index, frame == nil ? KeyShape.pattern(key) : nil,
+                self.operation, table, self.index, frame == nil ? KeyPatternInference.pattern(key) : nil,
                 self.expression,
             ]
             let text = words.compactMap { $0 }.flatMap { $0.split(whereSeparator: \.isWhitespace) }

@@ -152,7 +152,7 @@ struct Planner {
             isOvertaken: effect == .lateWrite && self.isExplicit
         )
         let ofGateway = RequestEffect.allCases.first { Effect($0) == effect }
-        guard ofGateway?.objection(to: exchange.request) == nil else { return [] }
+        guard ofGateway?.inapplicableReason(for: exchange.request) == nil else { return [] }
         var variants: [Injection.Variant?] = Self.applies(effect, request) ? [nil] : []
         if effect == .error, !variants.isEmpty {
             variants = [exchange.invocation == nil ? nil : .persistent, .unavailable]
@@ -221,7 +221,7 @@ extension Exchange {
     /// Names the call site for people, and for coverage.
     var place: String {
         let key = self.items.first??.key
-        let site = self.site?.origin.text ?? key.map { KeyShape.pattern($0) }
+        let site = self.site?.origin.text ?? key.map { KeyPatternInference.pattern($0) }
         return (site.map { $0 + " " } ?? "") + self.id.operation
     }
 }

@@ -23,7 +23,7 @@ struct Run: Sendable {
     /// The injections that took place.
     var hits: Set<Injection> = []
     /// Why a table could not be made global.
-    var obstacle: String?
+    var blocker: String?
     var hasTriggers = false
     /// Whether requests beyond the recording's limits were passed on unrecorded.
     var isTruncated = false
@@ -57,8 +57,8 @@ struct Run: Sendable {
 
     /// Why the run cannot be a baseline; nil if it can.
     var problem: String? {
-        if case .failed(let failure) = self.outcome { return self.obstacle ?? failure.message }
-        return self.obstacle ?? (self.outcome == .hung ? "it did not end" : nil)
+        if case .failed(let failure) = self.outcome { return self.blocker ?? failure.message }
+        return self.blocker ?? (self.outcome == .hung ? "it did not end" : nil)
     }
 
     func call(of exchange: Exchange) -> ProgramCall? {

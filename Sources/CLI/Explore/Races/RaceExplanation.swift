@@ -88,17 +88,17 @@ extension CallState.Difference {
     fileprivate var actualText: String {
         let key =
             self.change.map {
-                self.isGenerated ? KeyShape.pattern($0.item.key) : KeyText.key($0.item.key)
+                self.isGenerated ? KeyPatternInference.pattern($0.item.key) : KeyText.key($0.item.key)
             } ?? ""
         guard case .value(let path) = self.kind else {
             guard self.isGenerated else {
                 return "The item \(key) " + (self.kind == .extra ? "exists" : "is missing")
             }
-            return "The table has \(Figures.count(self.counts.actual, "new item")) with \(key)"
+            return "The table has \(DisplayFormat.count(self.counts.actual, "new item")) with \(key)"
         }
         let (name, value, other) = self.values(at: path)
         if let count = value?.elementCount, count != other?.elementCount {
-            return "\(name) of \(key) has \(Figures.count(count, "element"))"
+            return "\(name) of \(key) has \(DisplayFormat.count(count, "element"))"
         }
         return "\(name) of \(key) is "
             + (value.map { KeyText.value($0, unlike: other) } ?? "missing")
@@ -111,7 +111,7 @@ extension CallState.Difference {
         }
         let (_, other, value) = self.values(at: path)
         if let count = value?.elementCount, count != other?.elementCount {
-            return Figures.count(count, "element")
+            return DisplayFormat.count(count, "element")
         }
         return value.map { KeyText.value($0, unlike: other) } ?? "no value"
     }

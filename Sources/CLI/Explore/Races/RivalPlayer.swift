@@ -21,7 +21,7 @@ import RequestFaults
     private var isInCall = false
     private(set) var record = RaceRecord()
     /// Why a table could not be made global.
-    private(set) var obstacle: String?
+    private(set) var blocker: String?
 
     init(
         _ script: RivalScript,
@@ -111,7 +111,7 @@ import RequestFaults
                     )
                 }
             } catch {
-                self.obstacle = error.message
+                self.blocker = error.message
             }
         }
         await self.play(self.script.headStart)

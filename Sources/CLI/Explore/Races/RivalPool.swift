@@ -97,7 +97,7 @@ struct RivalPool {
             ? write.site?.origin.file ?? "" : change.part.table
         // A sort key that is a plain word, such as `profile`, names a kind of item.
         let sortKey = change.item.key.members?.dropFirst().first?.name
-        let kind = table + " " + KeyShape.pattern(change.item.key) { $0 == sortKey }
+        let kind = table + " " + KeyPatternInference.pattern(change.item.key) { $0 == sortKey }
         guard self.knownSites.insert(role + kind + write.rivalDetail).inserted else { return nil }
         self.tests.insert(test)
         return kind

@@ -6,7 +6,7 @@ extension TrialRunner {
     func finding(in run: inout Run, of trial: Trial, _ script: RivalScript, mayFork: Bool)
         async throws(ClusterError) -> Finding?
     {
-        guard run.obstacle == nil, !run.race.callRequests.isEmpty else { return nil }
+        guard run.blocker == nil, !run.race.callRequests.isEmpty else { return nil }
         guard run.race.rivalError == nil else {
             // A condition has made the rival lose against the call's earlier writes.
             if run.race.reachedTarget, script.rival.isSameCall, !run.race.rivalChanges.isEmpty {

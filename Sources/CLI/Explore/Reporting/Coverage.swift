@@ -24,12 +24,12 @@ struct Coverage: Codable, Sendable {
     var isComplete: Bool { self.gaps.isEmpty && self.testsLeft == 0 }
 
     var text: String {
-        "Coverage: \(self.callSitesCovered) of \(Figures.count(self.callSites, "call site")) got "
-            + "every effect (\(self.faultsCovered) of \(Figures.count(self.faults, "fault"))"
+        "Coverage: \(self.callSitesCovered) of \(DisplayFormat.count(self.callSites, "call site")) got "
+            + "every effect (\(self.faultsCovered) of \(DisplayFormat.count(self.faults, "fault"))"
             + (self.faultsFromEarlierRuns > 0
                 ? ", \(self.faultsFromEarlierRuns) in earlier runs)" : ")")
             + (self.testsLeft > 0
-                ? "; \(Figures.count(self.testsLeft, "test")) may reach more" : "")
+                ? "; \(DisplayFormat.count(self.testsLeft, "test")) may reach more" : "")
     }
 
     var gapLines: [String] {

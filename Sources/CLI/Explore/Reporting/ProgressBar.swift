@@ -46,8 +46,8 @@ import Glibc
                 + String(repeating: "░", count: Self.width - filled)
             line =
                 (self.isTerminal ? bar + " " : "") + "\(status.done)/\(status.total) faults, "
-                + Figures.count(status.trials, "trial")
-            if status.testsLeft > 0 { line += ", \(Figures.count(status.testsLeft, "test")) to go" }
+                + DisplayFormat.count(status.trials, "trial")
+            if status.testsLeft > 0 { line += ", \(DisplayFormat.count(status.testsLeft, "test")) to go" }
         }
         Files.write(
             Array((self.isTerminal ? "\r\(line)\u{1B}[K" : line + "\n").utf8),

@@ -50,11 +50,11 @@ extension Report {
         return "\(self.verdict.rawValue): "
             + (self.findings.isEmpty
                 ? self.accepted.isEmpty ? "no findings" : "no new findings"
-                : Figures.count(self.findings.count, "finding"))
+                : DisplayFormat.count(self.findings.count, "finding"))
             + (losses > 0 ? " (\(losses) with data loss)" : "")
             + (self.trialsLeft > 0 ? " in \(self.trials) of " : " in ")
-            + Figures.count(self.trials + self.trialsLeft, "trial")
-            + (self.runner != nil ? " of \(Figures.count(self.tests, "test"))" : "")
+            + DisplayFormat.count(self.trials + self.trialsLeft, "trial")
+            + (self.runner != nil ? " of \(DisplayFormat.count(self.tests, "test"))" : "")
             + (self.accepted.isEmpty ? "" : ", \(self.accepted.count) accepted")
             + (self.isInterrupted ? ", interrupted after " : ", ")
             + "\((self.seconds * 10).rounded() / 10) s"
@@ -62,7 +62,7 @@ extension Report {
 
     var omissions: [String] {
         self.notTried.map {
-            Escape.terminal("\(Figures.count($0.count, $0.unit)) \($0.reason)", max: 300)
+            Escape.terminal("\(DisplayFormat.count($0.count, $0.unit)) \($0.reason)", max: 300)
         }
     }
 
@@ -125,12 +125,12 @@ extension Report {
     /// Workflow commands with which GitHub Actions marks each call site.
     var annotations: String {
         // GitHub reads relative paths from the root of the repository.
-        let here = Files.withoutLinks(".") + "/"
+        let here = Files.resolvingSymlinks(".") + "/"
         let root =
-            ClientEnvironment.current["GITHUB_WORKSPACE"].map { Files.withoutLinks($0) + "/" }
+            ClientEnvironment.current["GITHUB_WORKSPACE"].map { Files.resolvingSymlinks($0) + "/" }
             ?? here
         func path(_ file: String) -> String {
-            let whole = Files.withoutLinks(file.hasPrefix("/") ? file : here + file)
+            let whole = Files.resolvingSymlinks(file.hasPrefix("/") ? file : here + file)
             return whole.hasPrefix(root) ? String(whole.dropFirst(root.count)) : file
         }
         return self.findings
@@ -150,7 +150,7 @@ extension [[String]] {
     /// The lines of a table whose first row is its heading.
     fileprivate var aligned: [String] {
         var table = ReportTable(indent: 0, headings: self.first ?? [])
-        for row in self.dropFirst() { table.row(row.map { .plain($0) }) }
+        for row in self.dropFirst() { table.addRow(row.map { .plain($0) }) }
         return table.rendered(.plain).split(separator: "\n").map(String.init)
     }
 }

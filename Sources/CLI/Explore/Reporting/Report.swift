@@ -62,7 +62,7 @@ struct Report: Codable, Sendable {
     }
 
     var exitCode: Int32 {
-        [.pass: ExitCode.done, .fail: ExitCode.failed][self.verdict] ?? ExitCode.undecided
+        [.pass: ExitCode.success, .fail: ExitCode.failed][self.verdict] ?? ExitCode.inconclusive
     }
 
     func fails(_ finding: Finding) -> Bool { self.failOn.contains(finding.class) }

@@ -48,7 +48,7 @@ struct ProgressFile {
             Files.currentDirectory, options.emulator?.rawValue ?? "",
             "\(options.isStrong) \(options.isWholeCommand) \(options.includesTestCode)",
             "\(options.shard)",
-            "\(options.isExplicit) \(options.assumesGlobalTables) \(Files.size(Program.ownPath))",
+            "\(options.isExplicit) \(options.assumesGlobalTables) \(Files.size(AtollBinary.ownPath))",
         ]
         settings += options.runner.words + options.tests.sorted()
         let words =
@@ -93,7 +93,7 @@ struct ProgressFile {
     private static func hash(of path: String) -> UInt64 {
         let size = Files.isDirectory(path) ? 0 : Files.size(path)
         guard size <= self.fileBytesMax else {
-            return UInt64(truncatingIfNeeded: Files.modified(path))
+            return UInt64(truncatingIfNeeded: Files.modificationTime(path))
         }
         return size > 0 ? XXHash64.hash((try? Files.read(path)) ?? []) : 0
     }

@@ -38,7 +38,7 @@ import RequestFaults
                 }
             }
         case .error:
-            return ProxyResponse(ErrorAnswer.known[injection.variant == .unavailable ? 1 : 0])
+            return ProxyResponse(InjectedErrorResponse.known[injection.variant == .unavailable ? 1 : 0])
         case .throttle:
             guard injection.variant == .cancellation else {
                 return await self.throughGateway(.throttle)
@@ -48,12 +48,12 @@ import RequestFaults
                 region: self.exchange.region,
                 table: self.table
             )
-            return ProxyResponse(ErrorAnswer(error))
-        case .replicatedWriteConflict: return ProxyResponse(ErrorAnswer(.replicatedWriteConflict))
+            return ProxyResponse(InjectedErrorResponse(error))
+        case .replicatedWriteConflict: return ProxyResponse(InjectedErrorResponse(.replicatedWriteConflict))
         case .lateWrite: return .timeout
         case .transactionInProgress:
             guard self.exchange.firstAttempt == nil else {
-                return ProxyResponse(ErrorAnswer(.transactionInProgress))
+                return ProxyResponse(InjectedErrorResponse(.transactionInProgress))
             }
             let response = await self.forward(nil, nil)
             return response?.status == 200 ? .timeout : response

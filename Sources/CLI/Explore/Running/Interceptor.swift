@@ -41,7 +41,7 @@ import TemporaryClusters
     private let tables: ClusterTables
     private let loop: EventLoop
     private let split: RegionSplit
-    private let turnstile = Turnstile()
+    private let turnstile = AsyncMutex()
     private let tokens = TransactionTokens()
     private var player: RivalPlayer?
     private let scheduler: ClientScheduler?
@@ -76,8 +76,8 @@ import TemporaryClusters
     }
 
     func enter(_ phase: Phase) async {
-        await self.turnstile.enter()
-        defer { self.turnstile.leave() }
+        await self.turnstile.lock()
+        defer { self.turnstile.unlock() }
         if phase == .teardown { await self.settle() }
         self.recorder.phase = phase
     }
@@ -89,7 +89,7 @@ import TemporaryClusters
         if let failure = self.failure { throw failure }
         if let player = self.player {
             self.run.race = player.record
-            self.run.obstacle = self.run.obstacle ?? player.obstacle
+            self.run.blocker = self.run.blocker ?? player.blocker
         }
         self.run.isScheduled = self.scheduler != nil
         if let injection = self.settings.injections.first, let planned = injection.preemptions,
@@ -116,13 +116,13 @@ import TemporaryClusters
         {
             turn = await scheduler.turn(of: client)
         }
-        await self.turnstile.enter()
+        await self.turnstile.lock()
         let (response, isDelayed) =
             summary.parts.isEmpty && operation != "GetRecords"
             ? (await self.manage(request, operation, names.first), false)
             : await self.intercept(request, summary, body, names, turn: turn)
         if turn != nil { self.scheduler?.endTurn(of: self.run.exchanges.last) }
-        self.turnstile.leave()
+        self.turnstile.unlock()
         if isDelayed { await self.loop.sleep(milliseconds: Self.delayMilliseconds) }
         return response
     }
@@ -209,13 +209,13 @@ import TemporaryClusters
                 )
             }
             guard self.recorder.tables[name] != nil, self.isSplit || self.settings.isStrong,
-                self.run.obstacle == nil
+                self.run.blocker == nil
             else { continue }
             do throws(ClusterError) {
                 let holds = self.isSplit && !self.settings.isControlRun
                 try await self.split.add(name, isStrong: self.settings.isStrong, holds: holds)
             } catch {
-                self.run.obstacle = error.message
+                self.run.blocker = error.message
             }
         }
     }

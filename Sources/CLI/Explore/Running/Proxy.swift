@@ -84,7 +84,7 @@ struct ProxyResponse: Sendable {
         (self.status, self.body, self.isFaulted) = (status, json.serialized(), isFaulted)
     }
 
-    init(_ injected: ErrorAnswer) {
+    init(_ injected: InjectedErrorResponse) {
         (self.status, self.body, self.isFaulted) = (injected.status, injected.body, true)
     }
 
@@ -158,7 +158,7 @@ struct ProxyResponse: Sendable {
                 MainLoop.start { await self.serve(request) }
             } catch {
                 self.tcp.append { self.server.writer.append(error, to: &$0) }
-                self.tcp.closeGently()
+                self.tcp.closeGracefully()
             }
         }
 
@@ -174,7 +174,7 @@ struct ProxyResponse: Sendable {
                 self.tcp.append { self.server.writer.append(head, body: response.body, to: &$0) }
             }
             self.tcp.flush()
-            guard request.message.keepsAlive else { return self.tcp.closeGently() }
+            guard request.message.keepsAlive else { return self.tcp.closeGracefully() }
             self.isBusy = false
             self.tcp.resumeReading()
             self.advance()

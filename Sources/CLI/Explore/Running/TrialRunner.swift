@@ -44,7 +44,7 @@ import EventLoop
             run: run,
             assumesGlobalTables: self.options.assumesGlobalTables
         )
-        let verdict = run.obstacle == nil ? judge.verdict(on: trial) : nil
+        let verdict = run.blocker == nil ? judge.verdict(on: trial) : nil
         return (run, verdict.map { Finding($0, of: trial, self.baseline) })
     }
 
@@ -52,7 +52,7 @@ import EventLoop
     func attempt(_ trial: Trial) async throws(ClusterError) -> (run: Run, finding: Finding?) {
         var result = try await self.judge(trial)
         func isDerailed(_ run: Run) -> Bool {
-            run.obstacle == nil && run.hits.isEmpty
+            run.blocker == nil && run.hits.isEmpty
                 && trial.injections.allSatisfy { run.index(of: $0.rival?.call ?? $0.target) == nil }
         }
         if isDerailed(result.run), result.run.isFork {
@@ -116,7 +116,7 @@ import EventLoop
             trial.injections[index].rival = rival
         }
         let result = try await self.judge(trial, mayFork: false)
-        if let obstacle = result.run.obstacle { throw ClusterError(obstacle, hint: "") }
+        if let blocker = result.run.blocker { throw ClusterError(blocker, hint: "") }
         guard result.run.hits.count == trial.injections.count else {
             throw ClusterError("the fault no longer applies to any request of the test", hint: hint)
         }

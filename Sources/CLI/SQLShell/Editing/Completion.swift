@@ -1,6 +1,6 @@
 import PartiQL
 
-/// What may follow in a line: tables, indexes, attributes, words and commands.
+/// Tab completion of tables, indexes, attributes, keywords and commands.
 struct Completion {
     private static let words = [
         "SELECT", "INSERT INTO", "UPDATE", "DELETE FROM", "FROM", "WHERE", "SET", "REMOVE", "VALUE",
@@ -10,31 +10,31 @@ struct Completion {
     ]
     private static let tableWords = ["FROM", "INTO", "UPDATE"]
 
-    /// Of the shell itself.
+    /// The shell's backslash commands.
     let commands: [String]
     let regions: [String]
     let tables: [String]
-    /// Those of a table, and its indexes.
+    /// Returns a table's attribute and index names.
     let attributes: (_ table: String) -> (names: [String], indexes: [String])
 
-    /// Words that begin so and fit behind a line, as they are to be written.
-    func words(after line: String, _ word: String) -> [String] {
+    /// Returns the completions of a word after a line, quoted as needed.
+    func candidates(after line: String, _ word: String) -> [String] {
         let before = line.split(whereSeparator: \.isWhitespace).map(String.init)
         if before.isEmpty, word.first == "\\" { return self.commands.filter { $0.hasPrefix(word) } }
         if before == ["\\region"] { return self.regions.filter { $0.hasPrefix(word) } }
         if Self.tableWords.contains(before.last?.uppercased() ?? "") {
-            guard let dot = word.lastIndex(of: ".") else { return self.fitting(self.tables, word) }
+            guard let dot = word.lastIndex(of: ".") else { return self.matchingNames(self.tables, prefix: word) }
             let table = String(word[..<dot]).filter { $0 != "\"" }
             let prefix = String(word[...dot])
             return self.attributes(table).indexes.map { prefix + StatementText.quoted($0) }
                 .filter { $0.hasPrefix(word) }
         }
         let named = Self.table(in: before).map { self.attributes($0).names } ?? []
-        return self.fitting(named, word)
+        return self.matchingNames(named, prefix: word)
             + Self.words.filter { !word.isEmpty && $0.lowercased().hasPrefix(word.lowercased()) }
     }
 
-    private func fitting(_ names: [String], _ word: String) -> [String] {
+    private func matchingNames(_ names: [String], prefix word: String) -> [String] {
         let isQuoted = word.first == "\""
         return names.filter { $0.hasPrefix(isQuoted ? String(word.dropFirst()) : word) }
             .map { isQuoted ? "\"\($0)\"" : StatementText.quoted($0) }

@@ -4,16 +4,16 @@ import Glibc
 
 /// Reads lines from a terminal, with history and completion, by libedit.
 @MainActor final class LineEditor {
-    /// What fits at the end of a line: the whole words, by the beginning of the last one.
+    /// Returns the completions of a line's last word.
     var complete: (_ line: String, _ word: String) -> [String] = { _, _ in [] }
 
     fileprivate typealias Matches = UnsafeMutablePointer<UnsafeMutablePointer<CChar>?>
 
     private let historyFile: String
     private static let historyMax: Int32 = 1_000
-    /// Where a word ends; quotes belong to names.
+    /// The characters that end a word, excluding quotes, which belong to names.
     private static let breaks = " \t\n,;()[]{}=<>"
-    /// Whom the library asks: it has one line at a time.
+    /// The editor that libedit's callback uses, since only one line is read at a time.
     private static var current: LineEditor?
 
     init(historyFile: String) {
@@ -44,32 +44,32 @@ import Glibc
 
     func read(_ prompt: String) -> Input {
         Self.current = self
-        Interrupt.forget()
+        Interrupt.reset()
         defer { Self.current = nil }
-        guard let line = readline(prompt) else { return Interrupt.hasCome ? .dropped : .end }
+        guard let line = readline(prompt) else { return Interrupt.wasReceived ? .dropped : .end }
         defer { free(line) }
-        // Ctrl-C while completion waited is over with the line.
-        Interrupt.forget()
+        // Clear any Ctrl-C that interrupted a completion.
+        Interrupt.reset()
         return .line(String(cString: line))
     }
 
-    /// Keeps a line for the next time; only this user may read it.
-    func remember(_ text: String) {
+    /// Appends a line to the history file, which only this user may read.
+    func addToHistory(_ text: String) {
         guard !text.isEmpty else { return }
         add_history(text)
-        // Other shells write into it as well.
+        // Append, because other shells share the file.
         let former = umask(0o077)
         defer { umask(former) }
         if append_history(1, self.historyFile) != 0 { write_history(self.historyFile) }
     }
 
-    /// The words that fit, behind what they have in common, as the library wants them.
+    /// Returns the common prefix followed by the matches, as libedit expects.
     private static func matches(from start: Int, to end: Int) -> Matches? {
         atoll_completion_is_over()
         guard let editor = self.current, let line = atoll_line().map({ String(cString: $0) }) else {
             return nil
         }
-        // To the library a word begins behind the last quote or backslash, here before it.
+        // For libedit a word begins after the last quote or backslash; here it includes them.
         let bytes = Array(line.utf8.prefix(end))
         let begin = (bytes.lastIndex { self.breaks.utf8.contains($0) } ?? -1) + 1
         let kept = String(decoding: bytes[begin..<max(begin, start)], as: UTF8.self)
@@ -78,9 +78,9 @@ import Glibc
             String(decoding: bytes[..<begin], as: UTF8.self),
             String(decoding: bytes[begin...], as: UTF8.self)
         )
-        .filter { $0.hasPrefix(kept) && CellText.line($0) == $0 }
+        .filter { $0.hasPrefix(kept) && CellText.sanitizedLine($0) == $0 }
         .map { String($0.dropFirst(kept.count)) }
-        // A blank follows what is whole, and is no beginning of a call.
+        // Append a space after a unique match, unless it opens a function call.
         atoll_append(words.count == 1 && words[0].last != "(" ? 0x20 : 0)
         guard var common = words.first else { return nil }
         for word in words { common = common.commonPrefix(with: word) }

@@ -1,6 +1,6 @@
 import PartiQL
 
-/// What can be told of a text before anybody is asked.
+/// Local analysis of input text, before any request is sent.
 enum StatementInput {
     private static let verbs = ["SELECT", "INSERT", "UPDATE", "DELETE"]
 
@@ -11,31 +11,31 @@ enum StatementInput {
 
     static func isStatement(_ text: String) -> Bool { self.verbs.contains(self.verb(text)) }
 
-    /// Nil for what is no statement.
+    /// Parses a statement, or returns nil if it is invalid.
     static func parsed(_ text: String) -> Statement? { try? Statement(parsing: Array(text.utf8)) }
 
-    /// The last statement of a text that goes on in the next line: until a semicolon.
-    static func openPiece(of text: String) -> StatementText.Piece? {
+    /// Returns the text's last statement if no semicolon ends it yet.
+    static func unterminatedStatement(of text: String) -> StatementText.Extent? {
         let bytes = Array(text.utf8)
         var offset = 0
         while let start = StatementText.start(in: bytes, from: offset) {
-            let piece = StatementText.piece(of: bytes, from: start)
+            let piece = StatementText.extent(of: bytes, from: start)
             guard piece.isEnded else { return piece }
             offset = piece.range.upperBound + 1
         }
         return nil
     }
 
-    /// The line with a mistake, and a mark below it; empty when the place is not known.
-    static func pointing(at place: Range<Int>?, in text: String) -> String {
+    /// Returns the line with the error and carets below it, or nothing if the position is unknown.
+    static func errorExcerpt(at range: Range<Int>?, in text: String) -> String {
         let bytes = Array(text.utf8)
-        guard let place, place.upperBound <= bytes.count else { return "" }
-        let found = TextPlace(place, in: bytes)
+        guard let range, range.upperBound <= bytes.count else { return "" }
+        let found = StatementSourceLocation(range, in: bytes)
         let lines = text.split(omittingEmptySubsequences: false, whereSeparator: \.isNewline)
         guard found.line <= lines.count else { return "" }
-        let mark = String(repeating: "^", count: max(1, found.length))
-        // The text may come from a file that somebody else wrote.
-        let line = ItemText.echo(lines[found.line - 1])
-        return "\(line)\n\(String(repeating: " ", count: found.column - 1))\(mark)\n"
+        let carets = String(repeating: "^", count: max(1, found.length))
+        // The text may come from an untrusted file.
+        let line = ItemText.replacingControls(lines[found.line - 1])
+        return "\(line)\n\(String(repeating: " ", count: found.column - 1))\(carets)\n"
     }
 }

@@ -2,41 +2,41 @@ import CommandKit
 import JSON
 import PartiQL
 
-/// One SELECT as every region answers it, item by item.
+/// The results of one SELECT in every region, compared item by item.
 struct RegionComparison {
-    /// What one region said.
-    struct Voice {
+    /// One region's response.
+    struct RegionResult {
         var region: String
         var items: [JSONValue] = []
         var elapsed: UInt64 = 0
-        /// Only the first page was looked at.
+        /// Whether there are pages beyond the first, which is the only one read.
         var hasMore = false
-        /// Why there is no answer.
-        var refusal: Endpoints.Refusal?
+        /// The error, if the region returned no result.
+        var rejection: SQLRegionClient.Rejection?
     }
 
-    /// What the regions hold of one item, in their order.
+    /// One item's version in each region, in region order.
     struct Row {
-        /// The item's key, or its place where the SELECT does not tell keys.
+        /// The item's key, or its position if the SELECT returns no keys.
         var name: String
         var key: JSONValue?
-        /// As the regions answered; nil where the item was not among what they found.
+        /// The item as each region returned it, or nil where it was not in the result.
         var versions: [JSONValue?]
-        var standings: [Standing]
+        var states: [ItemState]
     }
 
-    /// What a region holds of an item beside what it answered.
-    enum Standing: Equatable {
-        /// It did not say, or another version has come since.
+    /// An item's stored state in a region, beyond what the SELECT returned.
+    enum ItemState: Equatable {
+        /// The region did not report it, or the item has changed since.
         case unknown
-        /// It never heard of the item.
+        /// The region has neither the item nor a tombstone.
         case absent
-        case written(Origin)
-        case deleted(Origin)
-        /// The item is there, and was not in the answer: the WHERE leaves it out, or it is new.
-        case unmatched(Origin)
+        case written(ItemVersionOrigin)
+        case deleted(ItemVersionOrigin)
+        /// The item exists but was not returned, because the WHERE clause excludes it or it is new.
+        case unmatched(ItemVersionOrigin)
 
-        var origin: Origin? {
+        var origin: ItemVersionOrigin? {
             switch self {
             case .unknown, .absent: nil
             case .written(let origin), .deleted(let origin), .unmatched(let origin): origin
@@ -44,20 +44,20 @@ struct RegionComparison {
         }
     }
 
-    private(set) var voices: [Voice]
+    private(set) var results: [RegionResult]
     private(set) var rows: [Row] = []
     let lags: RegionLags
     let keys: [String]
-    /// Whole items were asked for.
+    /// Whether the SELECT returns complete items.
     private let showsAll: Bool
 
-    /// Stamps are asked for item by item.
-    private static let stampedMax = 20
+    /// The maximum number of items whose timestamps are fetched, at one request each.
+    private static let timestampLookupsMax = 20
 
     init(
         _ statement: String,
-        _ endpoints: Endpoints,
-        _ tables: inout TableBook
+        _ endpoints: SQLRegionClient,
+        _ tables: inout TableSchemaCache
     ) throws(ClusterError) {
         let parsed = StatementInput.parsed(statement)
         let table = parsed?.table ?? ""
@@ -68,30 +68,29 @@ struct RegionComparison {
         }
         let regions = endpoints.regions
         self.keys = tables.keys(of: table, endpoints)
-        let question: JSONValue = ["Statement": .string(Self.keyed(statement, self.keys))]
-        let answers = try endpoints.ask(
-            regions.map { .init(region: $0, operation: "ExecuteStatement", body: question) }
+        let query: JSONValue = ["Statement": .string(Self.addingKeys(to: statement, self.keys))]
+        let responses = try endpoints.send(
+            regions.map { .init(region: $0, operation: "ExecuteStatement", body: query) }
         )
-        self.voices = zip(regions, answers).map { region, answer in
-            switch answer {
-            case .failure(let refusal): Voice(region: region, refusal: refusal)
-            case .success(let answer):
-                Voice(
+        self.results = zip(regions, responses).map { region, response in
+            switch response {
+            case .failure(let rejection): RegionResult(region: region, rejection: rejection)
+            case .success(let response):
+                RegionResult(
                     region: region,
-                    items: answer.json.list("Items"),
-                    elapsed: answer.elapsed,
-                    hasMore: answer.json["NextToken"] != nil
+                    items: response.json.list("Items"),
+                    elapsed: response.elapsed,
+                    hasMore: response.json["NextToken"] != nil
                 )
             }
         }
         self.lags = RegionLags(of: table, endpoints.cluster)
-        self.rows = self.joined()
-        try self.findStandings(table, endpoints)
+        self.rows = self.joinedRows()
+        try self.fetchItemStates(table, endpoints)
     }
 
-    /// The same SELECT with the table's keys in its list: without them nobody could tell which
-    /// items are the same.
-    private static func keyed(_ text: String, _ keys: [String]) -> String {
+    /// Adds the table's keys to a SELECT's list, so that items can be matched across regions.
+    private static func addingKeys(to text: String, _ keys: [String]) -> String {
         guard case .select(let selection)? = StatementInput.parsed(text),
             selection.list != nil
         else { return text }
@@ -102,44 +101,44 @@ struct RegionComparison {
         return StatementInput.parsed(longer) == nil ? text : longer
     }
 
-    /// What all regions refuse alike, as they do what is wrong with the question.
-    var refusal: Endpoints.Refusal? {
-        let first = self.voices.first?.refusal
+    /// The error that all regions returned alike, as they do for an invalid statement.
+    var rejection: SQLRegionClient.Rejection? {
+        let first = self.results.first?.rejection
         guard let first, !first.name.isEmpty, !first.isUnknown else { return nil }
-        return self.voices.allSatisfy { $0.refusal == first } ? first : nil
+        return self.results.allSatisfy { $0.rejection == first } ? first : nil
     }
 
-    var isAnswered: Bool { self.voices.contains { $0.refusal == nil } }
+    var hasAnyResult: Bool { self.results.contains { $0.rejection == nil } }
 
     /// The items of all regions, each once, in the order of the first region that has them.
-    private func joined() -> [Row] {
+    private func joinedRows() -> [Row] {
         var rows: [Row] = []
-        var places: [[UInt8]: Int] = [:]
-        for (region, voice) in self.voices.enumerated() {
-            for (position, item) in voice.items.enumerated() {
+        var slots: [[UInt8]: Int] = [:]
+        for (region, result) in self.results.enumerated() {
+            for (position, item) in result.items.enumerated() {
                 let key = self.key(of: item)
                 let name = key.map(self.text) ?? "item \(position + 1)"
                 // Two keys may look alike.
                 let identity = key?.serialized() ?? Array(name.utf8)
-                let place = places[identity] ?? rows.count
-                if place == rows.count {
-                    places[identity] = place
+                let slot = slots[identity] ?? rows.count
+                if slot == rows.count {
+                    slots[identity] = slot
                     rows.append(
                         Row(
                             name: name,
                             key: key,
-                            versions: self.voices.map { _ in nil },
-                            standings: self.voices.map { _ in .unknown }
+                            versions: self.results.map { _ in nil },
+                            states: self.results.map { _ in .unknown }
                         )
                     )
                 }
-                rows[place].versions[region] = item
+                rows[slot].versions[region] = item
             }
         }
         return rows
     }
 
-    /// Nil when the item lacks a part of it.
+    /// Returns an item's key, or nil if a key attribute is missing.
     private func key(of item: JSONValue) -> JSONValue? {
         let members = self.keys.compactMap { name in item[name].map { JSONValue.Member(name, $0) } }
         return members.isEmpty || members.count < self.keys.count ? nil : .object(members)
@@ -150,41 +149,41 @@ struct RegionComparison {
             .joined(separator: ", ")
     }
 
-    /// Whether a region said what it has of an item, or that it has none.
-    func tells(_ region: Int, of row: Row) -> Bool {
-        let voice = self.voices[region]
-        return voice.refusal == nil && (row.versions[region] != nil || !voice.hasMore)
+    /// Whether a region's result shows either the item or its absence.
+    func isConclusive(_ region: Int, for row: Row) -> Bool {
+        let result = self.results[region]
+        return result.rejection == nil && (row.versions[region] != nil || !result.hasMore)
     }
 
-    /// Whether all regions that tell hold the same.
+    /// Whether all regions with a conclusive result returned the same item.
     func isSame(_ row: Row) -> Bool {
-        let heard = self.voices.indices.filter { self.tells($0, of: row) }
-        return heard.allSatisfy { Self.areEqual(row.versions[$0], row.versions[heard[0]]) }
+        let conclusive = self.results.indices.filter { self.isConclusive($0, for: row) }
+        return conclusive.allSatisfy { Self.areEqual(row.versions[$0], row.versions[conclusive[0]]) }
     }
 
-    /// The region whose version wins, or has won; nil where a region did not say what it has.
-    func newest(_ row: Row) -> Int? {
-        let heard = self.voices.indices.filter { self.tells($0, of: row) }
-        guard !heard.contains(where: { row.standings[$0] == .unknown }) else { return nil }
-        return heard.max {
-            (row.standings[$0].origin?.time ?? 0) < (row.standings[$1].origin?.time ?? 0)
+    /// Returns the region with the winning version, or nil if some region's state is unknown.
+    func newestRegion(_ row: Row) -> Int? {
+        let conclusive = self.results.indices.filter { self.isConclusive($0, for: row) }
+        guard !conclusive.contains(where: { row.states[$0] == .unknown }) else { return nil }
+        return conclusive.max {
+            (row.states[$0].origin?.time ?? 0) < (row.states[$1].origin?.time ?? 0)
         }
     }
 
-    /// Whether a region holds the item without having answered with it.
+    /// Whether a region holds the item but did not return it.
     func isUnmatched(_ region: Int, _ row: Row) -> Bool {
-        if case .unmatched = row.standings[region] { true } else { false }
+        if case .unmatched = row.states[region] { true } else { false }
     }
 
-    /// Whether all regions of which that is known hold one and the same version.
+    /// Whether all regions with a known version hold the same one.
     func isOneVersion(_ row: Row) -> Bool {
-        let origins = row.standings.compactMap(\.origin)
+        let origins = row.states.compactMap(\.origin)
         return origins.allSatisfy { $0 == origins[0] }
     }
 
-    /// The members of items and of sets come in any order.
+    /// Compares values regardless of the order of attributes and set members.
     static func areEqual(_ one: JSONValue?, _ other: JSONValue?) -> Bool {
-        // As bytes: strings are equal to others that Unicode takes for the same.
+        // Compare bytes, because Swift treats canonically equivalent strings as equal.
         self.sorted(one)?.serialized() == self.sorted(other)?.serialized()
     }
 
@@ -210,48 +209,48 @@ struct RegionComparison {
         one.utf8.lexicographicallyPrecedes(other.utf8)
     }
 
-    // MARK: Stamps
+    // MARK: Timestamps
 
-    /// Asks every region when and where its version of an item was written.
-    private mutating func findStandings(
+    /// Fetches from every region when and where its version of each item was written.
+    private mutating func fetchItemStates(
         _ table: String,
-        _ endpoints: Endpoints
+        _ endpoints: SQLRegionClient
     ) throws(ClusterError) {
         let differing = self.rows.indices.filter { !self.isSame(self.rows[$0]) }
         let wanted = (differing + self.rows.indices.filter { !differing.contains($0) })
-            .prefix(Self.stampedMax)
-        var questions: [Endpoints.Question] = []
-        var places: [(row: Int, region: Int)] = []
+            .prefix(Self.timestampLookupsMax)
+        var requests: [SQLRegionClient.Request] = []
+        var slots: [(row: Int, region: Int)] = []
         for row in wanted {
             guard let key = self.rows[row].key else { continue }
-            for region in self.voices.indices where self.voices[region].refusal == nil {
-                questions.append(
+            for region in self.results.indices where self.results[region].rejection == nil {
+                requests.append(
                     .init(
-                        region: self.voices[region].region,
+                        region: self.results[region].region,
                         operation: "GetItem",
                         body: ["TableName": .string(table), "Key": key],
-                        tellsStamp: true
+                        wantsTimestamp: true
                     )
                 )
-                places.append((row, region))
+                slots.append((row, region))
             }
         }
-        for (place, answer) in zip(places, try endpoints.ask(questions)) {
-            guard case .success(let found) = answer else { continue }
-            self.rows[place.row].standings[place.region] = self.standing(
-                self.rows[place.row].versions[place.region],
-                found.json["Item"],
-                endpoints.origin(ofStamp: found.stamp)
+        for (slot, response) in zip(slots, try endpoints.send(requests)) {
+            guard case .success(let found) = response else { continue }
+            self.rows[slot.row].states[slot.region] = self.itemState(
+                returned: self.rows[slot.row].versions[slot.region],
+                stored: found.json["Item"],
+                origin: endpoints.origin(ofTimestamp: found.timestamp)
             )
         }
     }
 
-    /// What a region has of an item, by what it answered and what it holds a moment later.
-    private func standing(
-        _ shown: JSONValue?,
-        _ held: JSONValue?,
-        _ origin: Origin?
-    ) -> Standing {
+    /// Derives an item's state from the SELECT's result and a later GetItem.
+    private func itemState(
+        returned shown: JSONValue?,
+        stored held: JSONValue?,
+        origin: ItemVersionOrigin?
+    ) -> ItemState {
         switch (shown, held, origin) {
         case (nil, nil, nil): return .absent
         case (nil, nil, let origin?): return .deleted(origin)

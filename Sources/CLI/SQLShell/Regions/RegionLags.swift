@@ -5,15 +5,15 @@ import ControlAPI
 struct RegionLags {
     struct Lag {
         var source: String
-        /// Changes that are still to come.
-        var changes: Measured
+        /// The number of pending changes.
+        var changes: BoundedMetric
         /// The age of the oldest of them, in microseconds.
-        var age: Measured
-        /// The longest that others took, in nanoseconds.
+        var age: BoundedMetric
+        /// The maximum lag of delivered changes, in nanoseconds.
         var longest: UInt64?
     }
 
-    /// By the region that is behind; nil when nobody tells.
+    /// The lags by destination region, or nil if the supervisor did not respond.
     private let lags: [String: [Lag]]?
 
     init(of table: String, _ cluster: ClusterState) {
@@ -22,7 +22,7 @@ struct RegionLags {
             return
         }
         var lags: [String: [Lag]] = [:]
-        // Of each way the longest window, which comes last.
+        // Use each link's longest window, which comes last.
         for entry in report.lag.reversed() where entry.table == table {
             guard lags[entry.destination]?.contains(where: { $0.source == entry.source }) != true
             else { continue }
@@ -38,7 +38,7 @@ struct RegionLags {
         self.lags = lags
     }
 
-    /// What there is to say of a region: what is still to come, or how late changes were.
+    /// Describes a region's pending changes, or else its maximum recent lag.
     func text(of region: String) -> String {
         guard let lags = self.lags else { return "unknown" }
         let own = lags[region] ?? []
@@ -48,7 +48,7 @@ struct RegionLags {
                 guard lag.changes != .atLeast(0), lag.changes != .unknown else {
                     return "unknown from \(lag.source)"
                 }
-                let since = " since " + lag.age.text { Figures.duration($0 * 1_000) }
+                let since = " since " + lag.age.text { DisplayFormat.duration($0 * 1_000) }
                 let age = lag.age == .unknown ? "" : since
                 return "\(lag.changes.text()) pending from \(lag.source)\(age)"
             }.joined(separator: "; ")
@@ -56,7 +56,7 @@ struct RegionLags {
         guard let slowest = own.max(by: { $0.longest ?? 0 < $1.longest ?? 0 }),
             let longest = slowest.longest
         else { return own.isEmpty ? "–" : "nothing pending" }
-        let time = Figures.duration(longest)
+        let time = DisplayFormat.duration(longest)
         return "nothing pending; max \(time) from \(slowest.source)"
     }
 }

@@ -8,7 +8,7 @@ struct ItemTable {
     var keys: [String] = []
     var isVertical = false
 
-    /// A value takes no more of a line, unless there is room.
+    /// The maximum width of a column on a terminal, unless it is the only one.
     private static let widthMax = 32
     private static let gap = 2
     private static let columnsMax = 100
@@ -43,10 +43,10 @@ struct ItemTable {
             var cells = self.items.map { self.cell(name, of: $0, style) }
             let heading = CellText.columns(of: ItemText.name(name))
             let longest = cells.lazy.map { CellText.columns(of: $0) }.max() ?? 0
-            // The first column may have all there is, if it is alone.
+            // A single column may use the full width.
             let widthMax = names.count == 1 ? room : max(Self.widthMax, heading)
             if style.width != nil, longest > widthMax {
-                cells = cells.map { CellText.fitted($0, to: widthMax) }
+                cells = cells.map { CellText.truncated($0, to: widthMax) }
             }
             let width = max(heading, style.width == nil ? longest : min(longest, widthMax))
             guard shown.isEmpty || room >= width && shown.count < Self.columnsMax else { break }
@@ -57,7 +57,7 @@ struct ItemTable {
         }
         var table = ReportTable(headings: shown.map { ItemText.name($0.name) })
         for row in rows {
-            table.row(zip(row, shown).map { $1.isNumber ? .number($0) : .plain($0) })
+            table.addRow(zip(row, shown).map { $1.isNumber ? .number($0) : .plain($0) })
         }
         let hidden = names.dropFirst(shown.count)
         guard !hidden.isEmpty else { return table.rendered(style) }
@@ -72,7 +72,7 @@ struct ItemTable {
         return self.items.enumerated().map { index, item in
             var table = ReportTable()
             for name in names where item[name] != nil {
-                table.row([.dim(ItemText.name(name)), .plain(self.cell(name, of: item, style))])
+                table.addRow([.dim(ItemText.name(name)), .plain(self.cell(name, of: item, style))])
             }
             return style.dim("item \(index + 1)") + "\n" + table.rendered(style)
         }.joined()

@@ -2,15 +2,15 @@ import CommandKit
 import JSON
 import Primitives
 
-/// Values of DynamoDB's JSON, as people read them and as programs do.
+/// Formats DynamoDB JSON values as text or as plain JSON.
 enum ItemText {
-    /// `{"S": "a"}` as `a`, and what is inside of others as PartiQL writes it.
+    /// Formats `{"S": "a"}` as `a`, and nested values in PartiQL syntax.
     private static func text(_ value: JSONValue, isInner: Bool = false) -> String {
         guard let member = value.members?.first else { return "" }
         let text = member.value.string ?? ""
         switch member.name {
         // An empty text is not a missing one, and '1' is not 1.
-        case "S": return isInner || self.isMistakable(text) ? "'\(text)'" : text
+        case "S": return isInner || self.needsQuotes(text) ? "'\(text)'" : text
         case "N": return text
         case "BOOL": return member.value.bool == true ? "true" : "false"
         case "NULL": return "null"
@@ -36,7 +36,7 @@ enum ItemText {
         }
     }
 
-    private static func isMistakable(_ text: String) -> Bool {
+    private static func needsQuotes(_ text: String) -> Bool {
         text.isEmpty || ["true", "false", "null"].contains(text)
             || text.utf8.allSatisfy { 0x30...0x39 ~= $0 || "+-.eE".utf8.contains($0) }
                 && text.utf8.contains { 0x30...0x39 ~= $0 }
@@ -49,15 +49,15 @@ enum ItemText {
             .joined()
     }
 
-    /// The same in one line that is safe to print: whoever wrote it, it is not to move the cursor.
+    /// Formats a value as one line without terminal control characters.
     static func line(_ value: JSONValue, _ style: TextStyle) -> String {
-        self.safe(self.text(value), isForScreen: style.width != nil)
+        self.sanitized(self.text(value), isForScreen: style.width != nil)
     }
 
-    /// An attribute's name; anybody may have chosen it.
-    static func name(_ name: String) -> String { self.safe(name, isForScreen: true) }
+    /// Sanitizes an attribute name, which is untrusted.
+    static func name(_ name: String) -> String { self.sanitized(name, isForScreen: true) }
 
-    private static func safe(_ text: String, isForScreen: Bool) -> String {
+    private static func sanitized(_ text: String, isForScreen: Bool) -> String {
         var line = ""
         for character in text {
             switch character {
@@ -67,14 +67,14 @@ enum ItemText {
             default: line.append(character)
             }
         }
-        if isForScreen { return CellText.line(line) }
-        // Without columns to keep, characters stay as they are, but for those that command.
+        if isForScreen { return CellText.sanitizedLine(line) }
+        // Without columns to align, remove only control characters.
         line.unicodeScalars.removeAll(where: self.isControl)
         return line
     }
 
-    /// A text as it was written, but for what commands a terminal.
-    static func echo(_ text: some StringProtocol) -> String {
+    /// Returns the text with its control characters replaced.
+    static func replacingControls(_ text: some StringProtocol) -> String {
         String(
             String.UnicodeScalarView(
                 text.unicodeScalars.map { self.isControl($0) ? ($0 == "\t" ? " " : "·") : $0 }
@@ -94,10 +94,10 @@ enum ItemText {
     // MARK: Programs
 
     /// Items in plain JSON, one a line.
-    static func lines(_ items: [JSONValue]) -> String { self.lines(plain: items.map(self.plain)) }
+    static func jsonLines(_ items: [JSONValue]) -> String { self.jsonLines(plain: items.map(self.plainJSON)) }
 
-    /// Values, one a line; what could command a terminal is escaped, as JSON allows.
-    static func lines(plain values: [JSONValue]) -> String {
+    /// Formats values as JSON lines, escaping terminal control characters.
+    static func jsonLines(plain values: [JSONValue]) -> String {
         var text = ""
         for value in values {
             for scalar in String(decoding: value.serialized(), as: UTF8.self).unicodeScalars {
@@ -114,7 +114,7 @@ enum ItemText {
     }
 
     /// An item in plain JSON: numbers as numbers, sets as lists, binaries in Base64.
-    static func plain(_ item: JSONValue) -> JSONValue {
+    static func plainJSON(_ item: JSONValue) -> JSONValue {
         .object((item.members ?? []).map { .init($0.name, self.plainValue($0.value)) })
     }
 
@@ -124,7 +124,7 @@ enum ItemText {
         case "N": return .number(member.value.string ?? "0")
         case "NULL": return .null
         case "L": return .array((member.value.array ?? []).map(self.plainValue))
-        case "M": return self.plain(member.value)
+        case "M": return self.plainJSON(member.value)
         case "NS": return .array((member.value.array ?? []).map { .number($0.string ?? "0") })
         default: return member.value
         }

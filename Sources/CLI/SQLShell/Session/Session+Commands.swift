@@ -4,7 +4,7 @@ import UserText
 
 /// The commands of the shell itself, which begin with a backslash.
 extension Session {
-    /// Their names, what follows them, and what they do.
+    /// Each command's name, arguments and help text.
     static let commands: [(name: String, argument: String, help: String)] = [
         ("\\regions", "[SELECT …]", "query every region and mark differences (single line only)"),
         ("\\region", "[NAME]", "show or change the current region"),
@@ -17,8 +17,8 @@ extension Session {
         ("\\q", "", "quit (or Ctrl-D)"),
     ]
 
-    /// What other shells call them.
-    static let commandWords = [
+    /// Aliases familiar from other shells.
+    static let commandAliases = [
         "help": "\\?", "\\h": "\\?", "\\help": "\\?", "exit": "\\q", "quit": "\\q",
         "show tables": "\\tables", "\\dt": "\\tables", "\\d": "\\tables",
     ]
@@ -27,16 +27,16 @@ extension Session {
     static func command(in line: String) -> String? {
         var line = line.trimmed
         while line.last == ";" || line.last?.isWhitespace == true { line.removeLast() }
-        return self.commandWords[line.lowercased()] ?? (line.first == "\\" ? line : nil)
+        return self.commandAliases[line.lowercased()] ?? (line.first == "\\" ? line : nil)
     }
 
-    static func isFarewell(_ step: String) -> Bool { self.command(in: step) == "\\q" }
+    static func isQuit(_ step: String) -> Bool { self.command(in: step) == "\\q" }
 
-    func command(_ text: String) throws(ClusterError) -> Outcome {
+    func runCommand(_ text: String) throws(ClusterError) -> Outcome {
         let name = String(text.prefix { !$0.isWhitespace })
         let argument = String(text.dropFirst(name.count)).trimmed
         switch name {
-        case "\\regions": return try self.compare(argument)
+        case "\\regions": return try self.compareRegions(argument)
         case "\\region": return try self.switchRegion(to: argument)
         case "\\tables", "\\d": return try self.listTables()
         case "\\more": return try self.showMore()
@@ -50,7 +50,7 @@ extension Session {
             try self.print(self.isJSON ? "items as JSON\n" : "items as tables\n")
         case "\\?": try self.print(self.help)
         default:
-            return self.refuse("there is no command \(name)", hint: "\\? lists the commands.")
+            return self.reject("there is no command \(name)", hint: "\\? lists the commands.")
         }
         return .done
     }
@@ -58,13 +58,13 @@ extension Session {
     private var help: String {
         var table = ReportTable()
         for command in Self.commands {
-            table.row([.plain("\(command.name) \(command.argument)"), .plain(command.help)])
+            table.addRow([.plain("\(command.name) \(command.argument)"), .plain(command.help)])
         }
         return "SELECT, INSERT INTO, UPDATE and DELETE FROM, ended by ; or an empty line.\n"
             + table.rendered(self.console.style)
     }
 
-    /// Has another region asked; the beginning of its name is enough.
+    /// Switches to the region with this name or unique prefix, or lists the regions.
     func switchRegion(to name: String) throws(ClusterError) -> Outcome {
         guard !name.isEmpty else {
             for region in self.endpoints.regions {
@@ -77,17 +77,17 @@ extension Session {
             fitting.count == 1 || region == name
         else {
             let known = self.endpoints.regions.joined(separator: ", ")
-            return self.refuse("there is no region \(name)", hint: "Regions are \(known).")
+            return self.reject("there is no region \(name)", hint: "Regions are \(known).")
         }
         self.region = region
-        self.tables.forget()
+        self.tables.invalidate()
         return .done
     }
 
     private func listTables() throws(ClusterError) -> Outcome {
-        self.tables.forget()
-        if let refusal = self.tables.learnNames(self.endpoints, in: self.region) {
-            return self.refuse("\(self.region): \(refusal.message)")
+        self.tables.invalidate()
+        if let rejection = self.tables.fetchNames(self.endpoints, in: self.region) {
+            return self.reject("\(self.region): \(rejection.message)")
         }
         let entries = self.tables.names.map { name in
             (name, self.tables.entry(of: name, self.endpoints, in: self.region))
@@ -99,7 +99,7 @@ extension Session {
                     "indexes": .array((entry?.indexes ?? []).map { .string($0) }),
                 ]
             }
-            try self.print(ItemText.lines(plain: lines))
+            try self.print(ItemText.jsonLines(plain: lines))
             return .done
         }
         guard !entries.isEmpty else {
@@ -108,7 +108,7 @@ extension Session {
         }
         var table = ReportTable(headings: ["table", "key", "indexes"])
         for (name, entry) in entries {
-            table.row([
+            table.addRow([
                 .plain(name), .plain(entry.map { self.list($0.keys) } ?? "?"),
                 .plain(entry.map { self.list($0.indexes) } ?? "?"),
             ])
@@ -123,25 +123,25 @@ extension Session {
 
     // MARK: Every region
 
-    private func compare(_ argument: String) throws(ClusterError) -> Outcome {
-        let last = self.last.map { $0.hasPrefix("\\regions") ? $0.dropFirst(8) : $0[...] }
+    private func compareRegions(_ argument: String) throws(ClusterError) -> Outcome {
+        let last = self.lastQuery.map { $0.hasPrefix("\\regions") ? $0.dropFirst(8) : $0[...] }
         let statement = argument.isEmpty ? String(last ?? "").trimmed : argument
         guard !statement.isEmpty else {
-            return self.refuse(
+            return self.reject(
                 "\\regions needs a SELECT",
                 hint: "For example: \\regions SELECT * FROM music"
             )
         }
-        guard self.isGood(statement) else { return .refused }
+        guard self.validate(statement) else { return .rejected }
         guard Self.isRead(statement) else {
-            return self.refuse("\\regions is read-only: it takes a SELECT")
+            return self.reject("\\regions is read-only: it takes a SELECT")
         }
-        self.last = "\\regions \(statement)"
+        self.lastQuery = "\\regions \(statement)"
         let comparison = try RegionComparison(statement, self.endpoints, &self.tables)
-        guard !Interrupt.hasCome else { return self.refuse("stopped") }
-        if let refusal = comparison.refusal { return self.refuse(refusal.message) }
-        let view = RegionView(comparison: comparison, style: self.console.style)
+        guard !Interrupt.wasReceived else { return self.reject("stopped") }
+        if let rejection = comparison.rejection { return self.reject(rejection.message) }
+        let view = RegionComparisonView(comparison: comparison, style: self.console.style)
         try self.print(self.isJSON ? view.json : view.text)
-        return comparison.isAnswered ? .done : .refused
+        return comparison.hasAnyResult ? .done : .rejected
     }
 }

@@ -3,71 +3,71 @@ import Glibc
 import JSON
 import PartiQL
 
-/// What became of a line.
+/// The result of executing a line.
 enum Outcome {
     case done
-    /// It is not known to be carried out; what is wrong is printed.
-    case refused
+    /// The line is not known to have executed, and the error was printed.
+    case rejected
 }
 
-/// What the shell knows while it runs, and what it does with a line.
+/// The shell's state, and the execution of its statements.
 @MainActor final class Session {
-    let endpoints: Endpoints
+    let endpoints: SQLRegionClient
     var console: Console
     var region: String
     var isJSON = false
     var isVertical = false
-    /// Rows that are shown at a time; nil for all, as where nobody watches.
+    /// The number of rows shown at a time, or nil for all in a non-interactive session.
     var rowsMax: Int?
-    var tables = TableBook()
-    /// What is printed later, all at once; nil: at once.
-    var held: String?
-    /// The last question, which `\watch` and `\regions` repeat.
-    var last: String?
-    /// What is still to be shown of the last SELECT.
-    private var rest: Rest?
+    var tables = TableSchemaCache()
+    /// Output to print later in one piece, or nil to print immediately.
+    var bufferedOutput: String?
+    /// The last query, which `\watch` and `\regions` repeat.
+    var lastQuery: String?
+    /// The remaining results of the last SELECT.
+    private var cursor: ResultCursor?
 
-    private struct Rest {
+    private struct ResultCursor {
         var statement: String
-        /// Who is asked for it, whatever the prompt says by now.
+        /// The region to fetch further pages from, even if the current region has changed.
         var region: String
         var items: [JSONValue] = []
         var token: String?
         var elapsed: UInt64 = 0
-        /// Every page has come.
-        var isWhole = false
+        /// Whether all pages have been fetched.
+        var isComplete = false
     }
 
     init(_ cluster: ClusterState, region: String, _ console: Console) {
-        self.endpoints = Endpoints(cluster: cluster)
+        self.endpoints = SQLRegionClient(cluster: cluster)
         self.region = region
         self.console = console
     }
 
-    /// Carries out a statement or a command of the shell.
+    /// Executes a statement or a shell command.
     func perform(_ text: String) throws(ClusterError) -> Outcome {
-        if let command = Self.command(in: text) { return try self.command(command) }
+        if let command = Self.command(in: text) { return try self.runCommand(command) }
         let text = text.trimmed
         guard !text.isEmpty else { return .done }
-        guard self.isGood(text) else { return .refused }
-        if Self.isRead(text) { self.last = text }
-        self.rest = nil
-        return try self.show(Rest(statement: text, region: self.region))
+        guard self.validate(text) else { return .rejected }
+        if Self.isRead(text) { self.lastQuery = text }
+        self.cursor = nil
+        return try self.show(ResultCursor(statement: text, region: self.region))
     }
 
     // MARK: Statements
 
-    /// Whether a statement may be sent; what is wrong with it is marked below its line.
-    func isGood(_ text: String) -> Bool {
+    /// Returns whether a statement parses, and prints the error with its position if not.
+    func validate(_ text: String) -> Bool {
         do throws(StatementError) {
             _ = try Statement(parsing: Array(text.utf8))
             return true
         } catch {
             if StatementInput.isStatement(text) {
-                let mark = StatementInput.pointing(at: error.place, in: text)
-                self.console.printAside(mark)
+                let excerpt = StatementInput.errorExcerpt(at: error.span, in: text)
+                self.console.printToStandardError(excerpt)
             }
-            self.console.error(error.message, hint: Advice.on(error, in: text))
+            self.console.error(error.message, hint: PartiQLHints.hint(for: error, in: text))
             return false
         }
     }
@@ -77,77 +77,77 @@ enum Outcome {
     }
 
     /// Shows the next rows of a SELECT, or that a write is done.
-    private func show(_ start: Rest) throws(ClusterError) -> Outcome {
-        var rest = start
-        var refusal: Endpoints.Refusal?
-        while refusal == nil, !rest.isWhole, rest.items.count < self.rowsMax ?? 1 {
-            refusal = try self.read(&rest)
-            if self.rowsMax == nil, !rest.isWhole {
-                // Where nobody watches, all comes, as it is read.
-                try self.show(rest.items, of: rest.statement)
-                rest.items = []
+    private func show(_ start: ResultCursor) throws(ClusterError) -> Outcome {
+        var cursor = start
+        var rejection: SQLRegionClient.Rejection?
+        while rejection == nil, !cursor.isComplete, cursor.items.count < self.rowsMax ?? 1 {
+            rejection = try self.fetchPage(&cursor)
+            if self.rowsMax == nil, !cursor.isComplete {
+                // A non-interactive session prints each page as it arrives.
+                try self.show(cursor.items, of: cursor.statement)
+                cursor.items = []
             }
         }
-        let shown = Array(rest.items.prefix(self.rowsMax ?? .max))
-        rest.items.removeFirst(shown.count)
-        try self.show(shown, of: rest.statement)
-        let hasMore = Self.isRead(rest.statement) && (!rest.items.isEmpty || !rest.isWhole)
+        let shown = Array(cursor.items.prefix(self.rowsMax ?? .max))
+        cursor.items.removeFirst(shown.count)
+        try self.show(shown, of: cursor.statement)
+        let hasMore = Self.isRead(cursor.statement) && (!cursor.items.isEmpty || !cursor.isComplete)
         defer {
-            rest.elapsed = 0
-            self.rest = hasMore ? rest : nil
+            cursor.elapsed = 0
+            self.cursor = hasMore ? cursor : nil
         }
-        if let refusal { return self.refuse(refusal, rest) }
-        if self.rowsMax != nil { try self.note(shown.count, rest, hasMore: hasMore) }
+        if let rejection { return self.reject(rejection, cursor) }
+        if self.rowsMax != nil { try self.printSummary(shown.count, cursor, hasMore: hasMore) }
         return .done
     }
 
     /// Reads the next page.
-    private func read(_ rest: inout Rest) throws(ClusterError) -> Endpoints.Refusal? {
-        var body: JSONValue = ["Statement": .string(rest.statement)]
-        body["NextToken"] = rest.token.map { .string($0) }
-        switch try self.endpoints.ask("ExecuteStatement", body, in: rest.region) {
-        case .failure(let refusal): return refusal
-        case .success(let answer):
-            rest.elapsed += answer.elapsed
-            rest.items += answer.json.list("Items")
-            rest.token = answer.json["NextToken"]?.string
-            rest.isWhole = rest.token == nil
+    private func fetchPage(_ cursor: inout ResultCursor) throws(ClusterError) -> SQLRegionClient.Rejection? {
+        var body: JSONValue = ["Statement": .string(cursor.statement)]
+        body["NextToken"] = cursor.token.map { .string($0) }
+        switch try self.endpoints.send("ExecuteStatement", body, in: cursor.region) {
+        case .failure(let rejection): return rejection
+        case .success(let response):
+            cursor.elapsed += response.elapsed
+            cursor.items += response.json.list("Items")
+            cursor.token = response.json["NextToken"]?.string
+            cursor.isComplete = cursor.token == nil
             return nil
         }
     }
 
     private func show(_ items: [JSONValue], of statement: String) throws(ClusterError) {
         guard !items.isEmpty else { return }
-        if self.isJSON { return try self.print(ItemText.lines(items)) }
+        if self.isJSON { return try self.print(ItemText.jsonLines(items)) }
         let table = StatementInput.parsed(statement)?.table ?? ""
         let keys = self.tables.keys(of: table, self.endpoints, in: self.region)
         let view = ItemTable(items: items, keys: keys, isVertical: self.isVertical)
         try self.print(view.text(self.console.style))
     }
 
-    /// How many items came, from where, and how long it took.
-    private func note(_ count: Int, _ rest: Rest, hasMore: Bool) throws(ClusterError) {
-        let isRead = Self.isRead(rest.statement)
-        let what = isRead || count > 0 ? Figures.count(count, "item") : "done"
+    /// Prints the item count, the region and the latency.
+    private func printSummary(_ count: Int, _ cursor: ResultCursor, hasMore: Bool) throws(ClusterError) {
+        let isRead = Self.isRead(cursor.statement)
+        let what = isRead || count > 0 ? DisplayFormat.count(count, "item") : "done"
         let more = hasMore ? " · next page: \\more" : ""
-        let time = rest.elapsed > 0 ? " · \(Figures.duration(rest.elapsed))" : ""
-        let text = "\(what) · \(rest.region)\(time)\(more)"
+        let time = cursor.elapsed > 0 ? " · \(DisplayFormat.duration(cursor.elapsed))" : ""
+        let text = "\(what) · \(cursor.region)\(time)\(more)"
         try self.print(self.console.style.dim(text) + "\n")
-        let advice = isRead && count == 0 && !hasMore ? Advice.onNothing(rest.statement) : ""
+        let advice = isRead && count == 0 && !hasMore ? PartiQLHints.hintForEmptyResult(cursor.statement) : ""
         if !advice.isEmpty { try self.print(self.console.style.dim(advice) + "\n") }
     }
 
     /// Goes on where the last SELECT stopped.
     func showMore() throws(ClusterError) -> Outcome {
-        if let rest { return try self.show(rest) }
+        if let cursor { return try self.show(cursor) }
         try self.print("no more results\n")
         return .done
     }
 
-    /// Prints what was asked for; where nobody takes it there is no use in asking on.
+    /// Prints results, and throws if the output is closed so that no more are fetched.
     func print(_ text: String) throws(ClusterError) {
-        if self.held != nil {
-            self.held! += text
+        if self.bufferedOutput != nil {
+            self.bufferedOutput! += text
             return
         }
         guard !self.console.print(text) else { return }
@@ -155,30 +155,30 @@ enum Outcome {
         throw ClusterError(reason, hint: "")
     }
 
-    // MARK: Troubles
+    // MARK: Errors
 
-    /// Says why a line is not carried out.
-    func refuse(_ message: String, hint: String = "") -> Outcome {
+    /// Prints why a line was not executed.
+    func reject(_ message: String, hint: String = "") -> Outcome {
         self.console.error(message, hint: hint)
-        return .refused
+        return .rejected
     }
 
-    private func refuse(_ refusal: Endpoints.Refusal, _ rest: Rest) -> Outcome {
-        let isLost = refusal.isUnknown && !Self.isRead(rest.statement)
-        let message = Interrupt.hasCome ? "stopped" : refusal.message
+    private func reject(_ rejection: SQLRegionClient.Rejection, _ cursor: ResultCursor) -> Outcome {
+        let isLost = rejection.isUnknown && !Self.isRead(cursor.statement)
+        let message = Interrupt.wasReceived ? "stopped" : rejection.message
         let hint =
             isLost
             ? "The statement may have been applied, or may still be. Check before you retry." : ""
-        return self.refuse(
-            refusal.name.isEmpty ? "\(rest.region): \(message)" : message,
-            hint: hint.isEmpty && !Interrupt.hasCome ? self.hint(refusal, rest.statement) : hint
+        return self.reject(
+            rejection.name.isEmpty ? "\(cursor.region): \(message)" : message,
+            hint: hint.isEmpty && !Interrupt.wasReceived ? self.hint(rejection, cursor.statement) : hint
         )
     }
 
-    private func hint(_ refusal: Endpoints.Refusal, _ statement: String) -> String {
-        switch refusal.name {
+    private func hint(_ rejection: SQLRegionClient.Rejection, _ statement: String) -> String {
+        switch rejection.name {
         case "": return "\\regions shows which regions respond; \\region NAME switches region."
-        case "ValidationException" where refusal.message.contains("all key attributes"):
+        case "ValidationException" where rejection.message.contains("all key attributes"):
             let table = StatementInput.parsed(statement)?.table ?? ""
             let keys = self.tables.keys(of: table, self.endpoints, in: self.region)
             let names = keys.map(ItemText.name).joined(separator: ", ")

@@ -5,46 +5,46 @@ public import History
 import UserText
 
 /// Takes a history's events one at a time.
-protocol EventSink {
+protocol HistoryEventSink {
     init(host: HistoryHost)
     mutating func add(_ event: HistoryEvent, _ names: HistoryNames) throws(EvidenceError)
 }
 
-extension Evidence: EventSink {}
+extension Evidence: HistoryEventSink {}
 
-extension RunLog: EventSink {
-    /// Reads the parts of a record that goes on, up to a time that has passed.
+extension RunLog: HistoryEventSink {
+    /// Reads the files of an ongoing recording, up to a time in the past.
     public static func read(_ parts: [String], until cut: HistoryTime) throws(ClusterError)
         -> (log: RunLog, names: HistoryNames)
     {
         var files = HistoryFiles<RunLog>()
-        // A node that applied nothing has no part.
+        // A node that applied nothing has no file.
         for part in parts where Files.exists(part) { try files.read(part, until: cut) }
         return (files.sink, files.names)
     }
 }
 
 /// Reads the parts of one history, a chunk at a time.
-struct HistoryFiles<Sink: EventSink> {
+struct HistoryFiles<Sink: HistoryEventSink> {
     private(set) var sink = Sink(host: .simulation)
     private(set) var header = HistoryHeader(host: .simulation, regions: [])
     private(set) var names = HistoryNames(regions: [])
     private var former: HistoryReader?
 
-    /// Adds a file to the history; the first one tells its host.
+    /// Adds a file to the history, whose host the first file determines.
     ///
-    /// Where somebody writes on, all files are cut off at one time that has passed. Read one after
-    /// the other to their ends, a later one would tell of writes that an earlier one lacks.
+    /// Files that are still growing must all be cut off at the same past time. Otherwise a file
+    /// read later would mention writes that an earlier one lacks.
     mutating func read(_ path: String, until cut: HistoryTime? = nil) throws(ClusterError) {
-        let stream = try Self.reading { () throws(InputError) in
+        let stream = try Self.withErrorHint { () throws(InputError) in
             try TextStream(path: path, name: path)
         }
         var reader = self.former.map { HistoryReader(continuing: $0) } ?? HistoryReader()
         let isFirst = self.former == nil
         self.former = nil
-        var parts = Parts(sink: self.sink, isFirst: isFirst, cut: HistoryCut(at: cut ?? .max))
+        var parts = HistoryEventFeeder(sink: self.sink, isFirst: isFirst, cut: HistoryCutoff(at: cut ?? .max))
         self.sink = Sink(host: .simulation)
-        while let chunk = try Self.reading(stream.next) {
+        while let chunk = try Self.withErrorHint(stream.next) {
             do { try parts.feed(chunk, to: &reader) } catch { throw Self.invalid(path, error) }
         }
         // The last line of a growing file may be incomplete.
@@ -58,7 +58,7 @@ struct HistoryFiles<Sink: EventSink> {
     }
 
     /// Runs an operation on a file, and gives its error a hint if it has none.
-    private static func reading<Value>(
+    private static func withErrorHint<Value>(
         _ operation: () throws(InputError) -> Value
     ) throws(ClusterError) -> Value {
         do { return try operation() } catch {
@@ -77,11 +77,11 @@ struct HistoryFiles<Sink: EventSink> {
     }
 }
 
-/// The events of one file on their way into the sink.
-private struct Parts<Sink: EventSink> {
+/// Passes the events of one file to the sink.
+private struct HistoryEventFeeder<Sink: HistoryEventSink> {
     var sink: Sink
     var isFirst: Bool
-    var cut: HistoryCut
+    var cut: HistoryCutoff
     var pending: [(HistoryEvent, Int)] = []
 
     mutating func feed(_ chunk: [UInt8], to reader: inout HistoryReader) throws(HistoryError) {
@@ -93,8 +93,8 @@ private struct Parts<Sink: EventSink> {
         } catch {
             failure = error
         }
-        // What precedes the wrong line may be wrong itself.
-        try self.take(reader)
+        // Events before the malformed line may contain an earlier error.
+        try self.flushPending(reader)
         if let failure { throw failure }
     }
 
@@ -102,10 +102,10 @@ private struct Parts<Sink: EventSink> {
         try reader.finish { (event, line) throws(HistoryError) in
             self.pending.append((event, line))
         }
-        try self.take(reader)
+        try self.flushPending(reader)
     }
 
-    private mutating func take(_ reader: HistoryReader) throws(HistoryError) {
+    private mutating func flushPending(_ reader: HistoryReader) throws(HistoryError) {
         if self.isFirst, !self.pending.isEmpty {
             self.sink = Sink(host: reader.header.host)
             self.isFirst = false

@@ -1,17 +1,17 @@
 import Placement
 import Primitives
 
-/// How evenly the ring loads many nodes, and how much moves when some come or go, beside theory.
+/// Compares the hash ring's balance and rebalancing cost with theory.
 ///
-/// Three copies in three zones, so that each zone is a ring of its own. A node's arcs are the sum
-/// of `t` spacings, whose deviation is `1/√t` of their mean (Karger et al., 1997); which of `m`
-/// replicas a node gets on average fall into them adds `1/√m`.
+/// There are three copies in three zones, so each zone is its own ring. A node's share is the sum
+/// of `t` token spacings, with a relative deviation of `1/√t` (Karger et al., 1997). Randomly
+/// placing `m` replicas per node adds `1/√m`.
 public struct PlacementStudy: Sendable {
     public struct Change: Sendable {
         public var name: String
         public var moves: Int
         public var ideal: Int
-        /// Replicas that go from a node that stays to another one that was there: none, in theory.
+        /// The replicas that move between two unchanged nodes, which should be none.
         public var needless: Int
     }
 
@@ -53,16 +53,16 @@ public struct PlacementStudy: Sendable {
         self.replicas = mean * count
         self.least = loads.min() ?? 0
         self.most = loads.max() ?? 0
-        self.deviation = Self.root(squares * million / count * million) / mean
-        self.deviationInTheory = Self.root(
+        self.deviation = Self.integerSquareRoot(squares * million / count * million) / mean
+        self.deviationInTheory = Self.integerSquareRoot(
             million * million / ring.tokensPerNode + million * million / mean
         )
-        var heir = ring.members[0]
-        heir.node = NodeID(UInt16(count))
+        var replacement = ring.members[0]
+        replacement.node = NodeID(UInt16(count))
         let tenth = max(1, count / 10)
         self.changes = [
             ("add one", members(0..<count + 1)), ("remove one", members(1..<count)),
-            ("replace one", members(1..<count) + [heir]),
+            ("replace one", members(1..<count) + [replacement]),
             ("add a tenth", members(0..<count + tenth)), ("remove a tenth", members(tenth..<count)),
             ("double", members(0..<2 * count)),
         ].map { Self.change($0, groups, from: ring, to: HashRing($1)) }
@@ -82,8 +82,8 @@ public struct PlacementStudy: Sendable {
         return Change(name: name, moves: change.moves, ideal: change.ideal, needless: needless)
     }
 
-    /// Rounded down, by Newton's method.
-    private static func root(_ square: Int) -> Int {
+    /// Returns the square root rounded down, by Newton's method.
+    private static func integerSquareRoot(_ square: Int) -> Int {
         var root = square
         while root > 0, case let next = (root + square / root) / 2, next < root { root = next }
         return root

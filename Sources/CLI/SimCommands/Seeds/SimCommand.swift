@@ -7,8 +7,8 @@ import Simulation
 
 /// `atoll sim`: whole clusters in virtual time, from seeds.
 public enum SimCommand {
-    public static let all = CommandSpec.all(
-        in: """
+    public static let all = CommandSpec.parse(
+        """
             sim: run deterministic simulations of whole clusters under faults
             [TOPOLOGY]: a file, or a built-in name (default: random)
             --seed N: run this seed (default 1)
@@ -42,28 +42,28 @@ public enum SimCommand {
             """
     )
 
-    /// - Returns: 0 when all is well, 1 when something is wrong, 2 when that is not known.
+    /// - Returns: 0 on a pass, 1 on a failure, and 2 if the result is inconclusive.
     public static func run(_ command: ParsedCommand, _ console: Console) throws(UsageError)
         -> Int32
     {
         let options = try SimOptions(command)
         do throws(ClusterError) {
-            try options.recording?.checkIsFree()
+            try options.recording?.checkIsEmpty()
         } catch {
             throw UsageError(error.message, hint: error.hint)
         }
-        if options.isWorker { ParentWatch.dieWithParent() }
+        if options.isWorker { ParentMonitor.dieWithParent() }
         switch options.mode {
         case .seeds:
             if options.jobs > 1, options.last > options.first {
-                return SimJobs(options: options, console: console).run()
+                return ParallelSeedRunner(options: options, console: console).run()
             }
             return self.runSeeds(options, console)
         case .shrink: return SimShrink.run(options, console)
         case .replay(let file): return try self.replay(file, options, console)
         case .placement(let nodes): return SimPlacement.run(nodes: nodes, options, console)
         case .scale(let size): return SimScale.run(size, options, console)
-        case .zoo: return SimZoo.run(options, console)
+        case .mutationTests: return SimMutationTests.run(options, console)
         }
     }
 
@@ -76,7 +76,7 @@ public enum SimCommand {
             console.print(SimOutcome.header + "\n")
         }
         while seed <= options.last {
-            let scenario = Swarm.scenario(seed: seed, options.given)
+            let scenario = ScenarioGenerator.scenario(seed: seed, options.overrides)
             let outcome = self.runOne(scenario, options, console)
             if options.isJSON {
                 console.print(outcome.json)
@@ -104,12 +104,12 @@ public enum SimCommand {
         if options.isTraced {
             console.print(TraceLine.header + "\n")
             let names = scenario.plan.nodeNames
-            // Through the C library's buffer: a trace has a hundred thousand lines a second.
+            // Use buffered C output, because a trace has 100,000 lines per second.
             simulation.trace = { puts($0.rendered(names)) }
         }
         // Safe because a simulation calls its trace only on the thread that runs it.
-        nonisolated(unsafe) var diagram = SpaceTime(names: scenario.plan.nodeNames)
-        if options.isDrawn { simulation.trace = { diagram.take($0) } }
+        nonisolated(unsafe) var diagram = SpaceTimeDiagram(names: scenario.plan.nodeNames)
+        if options.isDrawn { simulation.trace = { diagram.add($0) } }
         let began = processorSeconds()
         // A progress line would garble the trace.
         var report =
@@ -124,7 +124,7 @@ public enum SimCommand {
                 try Files.write(history.encoded(), to: recording.simulation)
             } catch {
                 console.error(error.description, hint: "Name another folder: --record FOLDER")
-                report.doubts.append("the history could not be written")
+                report.inconclusiveReasons.append("the history could not be written")
             }
         }
         report.history = nil
@@ -136,15 +136,15 @@ public enum SimCommand {
     private static func replay(_ file: String, _ options: SimOptions, _ console: Console)
         throws(UsageError) -> Int32
     {
-        let kept: KeptScenario
+        let saved: SavedScenario
         do throws(ClusterError) {
-            kept = try KeptScenario.read(file)
+            saved = try SavedScenario.read(file)
         } catch {
             throw UsageError(error.message, hint: error.hint)
         }
         var replayed = options
-        replayed.bug = replayed.bug ?? kept.bug
-        let outcome = self.runOne(kept.scenario, replayed, console)
+        replayed.bug = replayed.bug ?? saved.bug
+        let outcome = self.runOne(saved.scenario, replayed, console)
         console.print(
             SimOutcome.header + "\n" + outcome.lines(replayed).joined(separator: "\n") + "\n"
         )

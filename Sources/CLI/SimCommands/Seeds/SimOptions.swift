@@ -3,13 +3,13 @@ public import Primitives
 public import Simulation
 public import Topology
 
-/// What `atoll sim` was asked for, understood.
+/// The parsed options of `atoll sim`.
 public struct SimOptions: Sendable {
     enum Mode: Equatable, Sendable {
         case seeds
         case shrink
         case replay(String)
-        case zoo
+        case mutationTests
         case placement(Int)
         case scale(ScaleStudy.Size)
     }
@@ -19,10 +19,10 @@ public struct SimOptions: Sendable {
     var last: UInt64 = 1
     /// Whether the user chose `first` and `last`.
     var hasSeeds = false
-    /// Only every so many of the seeds, for one of several processes.
+    /// The step between seeds, for one of several processes.
     var stride: UInt64 = 1
     var jobs = 1
-    public var given = Swarm.Given()
+    public var overrides = ScenarioGenerator.Overrides()
     public var bug: Bug?
     var isTraced = false
     var isDrawn = false
@@ -31,13 +31,13 @@ public struct SimOptions: Sendable {
     var keepsGoing = false
     var checksInvariants = true
     var keepsHistory = true
-    /// One of the processes of a run with several jobs: prints records, no summary.
+    /// Whether this is a child process, which prints records and no summary.
     var isWorker = false
-    /// The words of the command that jobs and replays repeat.
-    var words: [String] = []
+    /// The arguments to pass on to workers and replay commands.
+    var arguments: [String] = []
     var output: String?
 
-    /// The options that say what is simulated, as lines of help.
+    /// The help lines for the options that define a scenario.
     public static let scenarioHelp = """
         --for DURATION: virtual time under faults (default 1m)
         --rate N: operations per virtual second (default: random)
@@ -63,42 +63,42 @@ public struct SimOptions: Sendable {
     public init(_ command: ParsedCommand) throws(UsageError) {
         try self.readSeeds(command)
         if let name = command.positional(0) {
-            self.given.plan = try Self.plan(name)
-            self.words.append(name)
+            self.overrides.plan = try Self.plan(name)
+            self.arguments.append(name)
         }
-        if let text = self.repeated("--for", command) {
-            self.given.duration = try Self.duration(text)
+        if let text = self.forwardedValue(of: "--for", in: command) {
+            self.overrides.duration = try Self.duration(text)
         }
-        if let text = self.repeated("--rate", command) {
-            self.given.rate = UInt64(try Self.number(text, "--rate", 1...1_000_000))
+        if let text = self.forwardedValue(of: "--rate", in: command) {
+            self.overrides.rate = UInt64(try Self.number(text, "--rate", 1...1_000_000))
         }
-        if let text = self.repeated("--reads", command) {
-            self.given.readPercent = UInt64(try Self.number(text, "--reads", 0...100))
+        if let text = self.forwardedValue(of: "--reads", in: command) {
+            self.overrides.readPercent = UInt64(try Self.number(text, "--reads", 0...100))
         }
-        if let text = self.repeated("--shape", command) {
-            guard self.given.plan == nil else {
+        if let text = self.forwardedValue(of: "--shape", in: command) {
+            guard self.overrides.plan == nil else {
                 throw UsageError(
                     "--shape and a topology cannot be combined",
                     hint: "Use only one of them."
                 )
             }
-            self.given.plan = try Self.shape(text)
+            self.overrides.plan = try Self.shape(text)
         }
-        if let text = self.repeated("--faults", command) {
-            self.given.faults = try Self.faults(text)
+        if let text = self.forwardedValue(of: "--faults", in: command) {
+            self.overrides.faults = try Self.faults(text)
         }
-        try self.readSwarm(command)
-        if let name = self.repeated("--bug", command) {
+        try self.readOverrides(command)
+        if let name = self.forwardedValue(of: "--bug", in: command) {
             guard let bug = Bug(name: name) else {
                 let names = Bug.allCases.map(\.name).joined(separator: ", ")
                 throw UsageError("unknown bug \"\(name)\"", hint: "Available bugs: \(names)")
             }
             self.bug = bug
         }
-        if let text = self.repeated("--check", command) { try self.readChecks(text) }
+        if let text = self.forwardedValue(of: "--check", in: command) { try self.readChecks(text) }
         self.isTraced = command.has("--trace")
         self.isDrawn = command.has("--draw")
-        self.isJSON = self.repeats("--json", command)
+        self.isJSON = self.forwardedFlag("--json", in: command)
         self.recording = Recording(for: command)
         self.keepsGoing = command.has("--keep-going")
         self.isWorker = command.has("--worker")
@@ -112,62 +112,62 @@ public struct SimOptions: Sendable {
         try self.readMode(command)
     }
 
-    /// The value of an option that jobs and replays have, too.
-    private mutating func repeated(_ option: String, _ command: ParsedCommand) -> String? {
+    /// Returns an option's value, and adds the option to `arguments`.
+    private mutating func forwardedValue(of option: String, in command: ParsedCommand) -> String? {
         guard let text = command.value(option) else { return nil }
-        self.words += [option, text]
+        self.arguments += [option, text]
         return text
     }
 
-    /// Whether such a switch is given.
-    private mutating func repeats(_ option: String, _ command: ParsedCommand) -> Bool {
-        if command.has(option) { self.words.append(option) }
+    /// Returns whether a flag is set, and if so adds it to `arguments`.
+    private mutating func forwardedFlag(_ option: String, in command: ParsedCommand) -> Bool {
+        if command.has(option) { self.arguments.append(option) }
         return command.has(option)
     }
 
     private mutating func readStrong(_ command: ParsedCommand) throws(UsageError) {
-        guard self.repeats("--strong", command) else { return }
-        let regions = self.given.plan?.regions.count ?? StrongPlan.regionCount
-        guard regions == StrongPlan.regionCount, command.value("--situation") == nil else {
+        guard self.forwardedFlag("--strong", in: command) else { return }
+        let regions = self.overrides.plan?.regions.count ?? StrongTablePlan.regionCount
+        guard regions == StrongTablePlan.regionCount, command.value("--situation") == nil else {
             throw UsageError(
                 "--strong needs three regions and cannot be combined with --situation",
                 hint: "For example: atoll sim --strong --shape 3x1"
             )
         }
-        self.given.isStrong = true
+        self.overrides.isStrong = true
     }
 
-    /// What some seeds have and others have not.
-    private mutating func readSwarm(_ command: ParsedCommand) throws(UsageError) {
-        self.given.isWild = self.repeats("--wild", command)
-        if self.repeats("--splits", command) { self.given.reshapes = true }
-        if self.repeats("--throttles", command) { self.given.throttles = true }
-        if self.repeats("--backups", command) { self.given.archives = true }
-        self.given.caches = self.repeats("--caches", command)
-        self.given.denies = self.repeats("--denials", command)
-        self.given.disassociates = self.repeats("--disassociations", command)
-        self.given.isTargeted = self.repeats("--targeted", command)
-        self.given.isImmediate = self.repeats("--immediate", command)
-        self.given.hasVectors = self.repeats("--vectors", command)
+    /// Reads the options that force otherwise random features.
+    private mutating func readOverrides(_ command: ParsedCommand) throws(UsageError) {
+        self.overrides.isWild = self.forwardedFlag("--wild", in: command)
+        if self.forwardedFlag("--splits", in: command) { self.overrides.repartitions = true }
+        if self.forwardedFlag("--throttles", in: command) { self.overrides.throttles = true }
+        if self.forwardedFlag("--backups", in: command) { self.overrides.archives = true }
+        self.overrides.caches = self.forwardedFlag("--caches", in: command)
+        self.overrides.denies = self.forwardedFlag("--denials", in: command)
+        self.overrides.disassociates = self.forwardedFlag("--disassociations", in: command)
+        self.overrides.isTargeted = self.forwardedFlag("--targeted", in: command)
+        self.overrides.isImmediate = self.forwardedFlag("--immediate", in: command)
+        self.overrides.hasVectors = self.forwardedFlag("--vectors", in: command)
         try self.readStrong(command)
-        if let text = self.repeated("--situation", command) {
-            guard let situation = Situation(rawValue: text) else {
-                let names = Situation.allCases.map(\.rawValue).joined(separator: ", ")
+        if let text = self.forwardedValue(of: "--situation", in: command) {
+            guard let situation = StressPattern(rawValue: text) else {
+                let names = StressPattern.allCases.map(\.rawValue).joined(separator: ", ")
                 throw UsageError(
                     "unknown situation \"\(text)\"",
                     hint: "Available situations: \(names)"
                 )
             }
-            if let lack = self.given.plan.flatMap(situation.lack) {
+            if let lack = self.overrides.plan.flatMap(situation.missingRequirement) {
                 throw UsageError(
                     "the situation \(text) needs \(lack)",
                     hint: "For example: atoll sim --situation \(text) --shape 2x3"
                 )
             }
-            self.given.situation = situation
+            self.overrides.stressPattern = situation
         }
-        if let text = self.repeated("--tables", command) {
-            guard let tables = Swarm.Tables(rawValue: text) else {
+        if let text = self.forwardedValue(of: "--tables", in: command) {
+            guard let tables = ScenarioGenerator.Tables(rawValue: text) else {
                 throw UsageError(
                     "--tables \(text) is not valid",
                     hint: "plain: items only; swarm: some seeds add indexes, TTL or a second "
@@ -176,10 +176,10 @@ public struct SimOptions: Sendable {
                         + "overrides: the second table, with settings for each replica."
                 )
             }
-            self.given.tables = tables
+            self.overrides.tables = tables
         }
-        if let text = self.repeated("--requests", command) {
-            guard let requests = Swarm.Requests(rawValue: text) else {
+        if let text = self.forwardedValue(of: "--requests", in: command) {
+            guard let requests = ScenarioGenerator.Requests(rawValue: text) else {
                 throw UsageError(
                     "--requests \(text) is not valid",
                     hint: "single: one item per request; swarm: a random mix; wide, "
@@ -187,14 +187,14 @@ public struct SimOptions: Sendable {
                         + "PartiQL in every seed."
                 )
             }
-            self.given.requests = requests
+            self.overrides.requests = requests
         }
     }
 
     private mutating func readMode(_ command: ParsedCommand) throws(UsageError) {
         if let file = command.value("--replay") { self.mode = .replay(file) }
         if command.has("--shrink") { self.mode = .shrink }
-        if command.has("--zoo") { self.mode = .zoo }
+        if command.has("--zoo") { self.mode = .mutationTests }
         if let text = command.value("--placement") {
             let range = PlacementStudy.nodes
             guard let nodes = Int(text), range.contains(nodes) else {
@@ -333,7 +333,7 @@ public struct SimOptions: Sendable {
         )
     }
 
-    private static func faults(_ text: String) throws(UsageError) -> Swarm.Faults {
+    private static func faults(_ text: String) throws(UsageError) -> ScenarioGenerator.Faults {
         switch text {
         case "swarm": return .swarm
         case "none": return .none
@@ -396,7 +396,7 @@ extension ClusterPlan {
         self.replicationFactor = topology.replicationFactor
         self.partitionsPerTable = topology.partitionsPerNewTable
         self.isImmediate = topology.tables.isImmediate
-        self.isHybrid = topology.stamps == .hybrid
+        self.isHybrid = topology.timestamps == .hybrid
         self.durability = topology.durability == .disk ? .disk : .process
         self.syncTime = self.durability == .disk ? .microseconds(500) : 0
         self.replicationDelay = topology.replication

@@ -5,18 +5,18 @@ import Primitives
 import Simulation
 import UserText
 
-/// Whether a run was good.
+/// The verdict of one run.
 enum SimVerdict {
     case good, wrong, unknown
 
-    /// As programs are told.
+    /// The verdict's name in JSON.
     var name: String { "\(self)" }
 
     var exitCode: Int32 {
         switch self {
-        case .good: ExitCode.done
+        case .good: ExitCode.success
         case .wrong: ExitCode.failed
-        case .unknown: ExitCode.notUnderstood
+        case .unknown: ExitCode.usageError
         }
     }
 }
@@ -24,16 +24,16 @@ enum SimVerdict {
 /// One run and what it cost.
 struct SimOutcome {
     var scenario: Scenario
-    var report: Report
-    /// Of the processor.
+    var report: SimulationReport
+    /// The CPU time.
     var seconds: Double
 
     var verdict: SimVerdict {
         if !self.report.failures.isEmpty { return .wrong }
-        return self.report.doubts.isEmpty ? .good : .unknown
+        return self.report.inconclusiveReasons.isEmpty ? .good : .unknown
     }
 
-    /// The run for programs.
+    /// The run's result as JSON.
     var json: JSONValue {
         [
             "seed": .integer(self.report.seed), "verdict": .string(self.verdict.name),
@@ -53,7 +53,7 @@ struct SimOutcome {
             "transfers": .integer(self.report.transfers), "audits": .integer(self.report.audits),
             "searches": .integer(self.report.searches),
             "splits": .integer(self.report.splits), "merges": .integer(self.report.merges),
-            "moments": .integer(self.report.moments),
+            "moments": .integer(self.report.restoreTimesChecked),
             "restores": .integer(self.report.restores.count),
             "cacheHits": .integer(self.report.cacheHits.count),
             "cacheMisses": .integer(self.report.cacheMisses),
@@ -67,7 +67,7 @@ struct SimOutcome {
         ]
     }
 
-    /// One line for the run; more when it is not good.
+    /// Returns one line for the run, plus details unless it passed.
     func lines(_ options: SimOptions) -> [String] {
         let plan = self.scenario.plan
         let nodes = plan.regions.map { "\($0.nodes)" }
@@ -81,9 +81,9 @@ struct SimOutcome {
             Self.row([
                 "seed \(report.seed)",
                 "\(shape) \(plan.durability.rawValue) \(plan.isHybrid ? "hybrid" : "wall")",
-                Self.decimal(virtual, 1) + " s", Figures.grouped(report.events),
-                Figures.grouped(report.operations), "\(report.faults)",
-                Figures.grouped(report.conflicts), Self.decimal(speed, 0) + "x",
+                Self.decimal(virtual, 1) + " s", DisplayFormat.grouped(report.events),
+                DisplayFormat.grouped(report.operations), "\(report.faults)",
+                DisplayFormat.grouped(report.conflicts), Self.decimal(speed, 0) + "x",
                 TraceLine.hex(report.traceHash), verdict,
             ])
         ]
@@ -94,7 +94,7 @@ struct SimOutcome {
             lines.append("  \(failure.source.rawValue)\(when): " + Self.indented(failure.text))
         }
         if options.isTraced { lines += report.state.map { "    " + $0 } }
-        for doubt in report.doubts { lines.append("  inconclusive: " + Self.indented(doubt)) }
+        for reason in report.inconclusiveReasons { lines.append("  inconclusive: " + Self.indented(reason)) }
         if self.verdict == .wrong, options.mode == .seeds {
             lines += options.replayLines(report.seed)
         }
@@ -105,24 +105,24 @@ struct SimOutcome {
         text.split(separator: "\n", omittingEmptySubsequences: false).joined(separator: "\n    ")
     }
 
-    /// Over the lines of runs.
+    /// The column headings.
     static let header = Self.row([
         "run", "cluster", "virtual", "events", "operations", "faults", "conflicts", "speed",
         "trace", "verdict",
     ])
 
-    /// Texts begin where their column does, figures end there.
+    /// Formats a row, with text aligned left and numbers right.
     private static func row(_ cells: [String]) -> String {
-        self.left(cells[0], 11) + self.left(cells[1], 19)
-            + zip(cells[2..<8], [9, 13, 12, 8, 11, 8]).map { self.right($0, $1) }.joined()
-            + "  " + self.left(cells[8], 18) + cells[9]
+        self.leftAligned(cells[0], 11) + self.leftAligned(cells[1], 19)
+            + zip(cells[2..<8], [9, 13, 12, 8, 11, 8]).map { self.rightAligned($0, $1) }.joined()
+            + "  " + self.leftAligned(cells[8], 18) + cells[9]
     }
 
-    static func left(_ text: String, _ width: Int) -> String {
+    static func leftAligned(_ text: String, _ width: Int) -> String {
         text + String(repeating: " ", count: max(1, width - text.count))
     }
 
-    static func right(_ text: String, _ width: Int) -> String {
+    static func rightAligned(_ text: String, _ width: Int) -> String {
         String(repeating: " ", count: max(1, width - text.count)) + text
     }
 
@@ -130,17 +130,17 @@ struct SimOutcome {
         var scale = 1.0
         for _ in 0..<places { scale *= 10 }
         let whole = UInt64(max(0, number) * scale + 0.5)
-        guard places > 0 else { return Figures.grouped(whole) }
+        guard places > 0 else { return DisplayFormat.grouped(whole) }
         let (units, fraction) = whole.quotientAndRemainder(dividingBy: UInt64(scale))
-        return Figures.grouped(units) + "." + String(fraction + UInt64(scale)).dropFirst()
+        return DisplayFormat.grouped(units) + "." + String(fraction + UInt64(scale)).dropFirst()
     }
 }
 
 extension SimOptions {
-    /// How to see a seed's failure again.
+    /// Returns the commands that reproduce a seed's failure.
     func replayLines(_ seed: UInt64) -> [String] {
-        let words = self.words.map(Escape.shell).joined(separator: " ")
-        let rest = (words.isEmpty ? "" : " " + words) + " --seed \(seed)"
+        let arguments = self.arguments.map(Escape.shell).joined(separator: " ")
+        let rest = (arguments.isEmpty ? "" : " " + arguments) + " --seed \(seed)"
         return [
             "  watch:  atoll replay\(rest)", "  trace:  atoll sim\(rest) --trace",
             "  shrink: atoll sim\(rest) --shrink",
@@ -148,7 +148,7 @@ extension SimOptions {
     }
 }
 
-/// What came of many runs.
+/// The totals over many runs.
 struct SimTally {
     var runs = 0
     var wrong = 0

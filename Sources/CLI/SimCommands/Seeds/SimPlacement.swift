@@ -1,19 +1,19 @@
 import CommandKit
 import JSON
 
-/// `atoll sim --placement NODES`: the ring alone, beside theory.
+/// `atoll sim --placement NODES`: compares the hash ring with theory.
 enum SimPlacement {
     static func run(nodes: Int, _ options: SimOptions, _ console: Console) -> Int32 {
         let study = PlacementStudy(nodes: nodes)
         if options.isJSON {
             console.print(self.json(study, nodes: nodes))
-            return ExitCode.done
+            return ExitCode.success
         }
         func percent(_ millionths: Int) -> String {
             SimOutcome.decimal(Double(millionths) / 10_000, 1) + " %"
         }
         func row(_ name: String, _ cells: [String]) -> String {
-            SimOutcome.left(name, 16) + cells.map { SimOutcome.right($0, 10) }.joined() + "\n"
+            SimOutcome.leftAligned(name, 16) + cells.map { SimOutcome.rightAligned($0, 10) }.joined() + "\n"
         }
         console.print(
             "\(nodes) nodes in three zones hold \(study.replicas) replicas, "
@@ -27,7 +27,7 @@ enum SimPlacement {
                 row(change.name, [change.moves, change.ideal, change.needless].map { "\($0)" })
             )
         }
-        return ExitCode.done
+        return ExitCode.success
     }
 
     private static func json(_ study: PlacementStudy, nodes: Int) -> JSONValue {

@@ -28,12 +28,12 @@ public final class SimProgress: Sendable {
         _ scenario: Scenario,
         _ options: SimulationOptions,
         stop: StopSignals? = nil
-    ) -> Simulation.Report {
+    ) -> Simulation.SimulationReport {
         let progress = SimProgress(scenario)
         var options = options
         options.progress = { elapsed in
             progress.update(elapsed)
-            return stop?.haveCome != true
+            return stop?.isPending != true
         }
         defer { if progress.state.isShown { progress.show("") } }
         return Simulator.run(scenario, options)
@@ -48,8 +48,8 @@ public final class SimProgress: Sendable {
         }
         let percent = Int(100 * Double(elapsed) / Double(self.duration))
         self.show(
-            "seed \(self.seed): simulated \(Figures.longDuration(elapsed)) of "
-                + "\(Figures.longDuration(self.duration)) (\(percent)%)"
+            "seed \(self.seed): simulated \(DisplayFormat.longDuration(elapsed)) of "
+                + "\(DisplayFormat.longDuration(self.duration)) (\(percent)%)"
         )
     }
 

@@ -27,7 +27,7 @@ enum SimScale {
         let before = ProcessUsage.heapBytes
         study.endProcesses()
         let freed = (before - ProcessUsage.heapBytes) / (size.regions * size.nodesPerRegion)
-        // Under another allocator nothing is seen to come back.
+        // With another allocator, the freed memory is not measurable.
         let heap = freed > 0 ? freed : nil
         if options.isJSON {
             let whole: JSONValue = [
@@ -45,14 +45,14 @@ enum SimScale {
                         ?? "memory per node is unknown\n")
             )
         }
-        return ExitCode.done
+        return ExitCode.success
     }
 
-    private static func text(_ number: Int) -> String { Figures.grouped(max(0, number)) }
+    private static func text(_ number: Int) -> String { DisplayFormat.grouped(max(0, number)) }
 
     private static func row(_ cells: [String]) -> String {
-        let rest = zip(cells.dropFirst(), [11, 11, 13, 13, 16]).map { SimOutcome.right($0, $1) }
-        return SimOutcome.left(cells[0], 9) + rest.joined() + "\n"
+        let rest = zip(cells.dropFirst(), [11, 11, 13, 13, 16]).map { SimOutcome.rightAligned($0, $1) }
+        return SimOutcome.leftAligned(cells[0], 9) + rest.joined() + "\n"
     }
 
     private static func rows(_ cost: ScaleStudy.Cost) -> String {

@@ -4,23 +4,22 @@ import Primitives
 import Simulation
 import UserText
 
-/// `atoll sim --shrink`: the smallest scenario found that fails like a seed does.
+/// `atoll sim --shrink`: finds a small scenario that fails in the same way as a seed.
 ///
-/// Each smaller one is written to the file at once, so that whatever ends the search leaves the
-/// best so far.
+/// Each smaller scenario is saved at once, so an interrupted search leaves the best so far.
 final class SimShrink {
     private let options: SimOptions
     private let console: Console
     private let file: String
     private let began = monotonicSeconds()
-    private var toldAt = 0.0
+    private var lastPrintedAt = 0.0
     private var problem: String?
 
-    /// Seconds between two lines while something smaller is found, and while nothing is.
+    /// The seconds between progress lines, with and without an improvement.
     private static let pace = (smaller: 1.0, same: 10.0)
 
     static func run(_ options: SimOptions, _ console: Console) -> Int32 {
-        if options.isWorker { return SimTrials.serve(console) }
+        if options.isWorker { return ProcessTrialRunner.runWorker(console) }
         return SimShrink(options, console).run()
     }
 
@@ -34,49 +33,49 @@ final class SimShrink {
     private func run() -> Int32 {
         let seed = self.options.first
         let stop = StopSignals()
-        let trials = SimTrials(width: self.options.jobs, stop)
-        defer { trials.end() }
-        let whole = Swarm.scenario(seed: seed, self.options.given)
+        let trials = ProcessTrialRunner(parallelism: self.options.jobs, stop)
+        defer { trials.terminateWorkers() }
+        let original = ScenarioGenerator.scenario(seed: seed, self.options.overrides)
         self.console.print("running seed \(seed) with all checks …\n")
-        let made = Shrinker(whole, self.options.simulation, trials) { self.take($0, $1) }
+        let made = Shrinker(original, self.options.simulation, trials) { self.handleProgress($0, isSmaller: $1) }
         guard var shrinker = made else {
-            if trials.lacksRoom { self.tellLackOfRoom() }
+            if trials.hasSpawnFailed { self.reportSpawnFailure() }
             guard !trials.isStopped else { return SimVerdict.unknown.exitCode }
             self.console.print("seed \(seed) does not fail; there is nothing to shrink\n")
             return SimVerdict.good.exitCode
         }
         self.console.print(Self.text(shrinker.trial.failure) + "\n")
-        self.keep(shrinker)
+        self.saveScenario(shrinker)
         self.console.print(
             "saving the smallest scenario so far to \(self.file); Ctrl-C stops the search\n"
         )
         self.console.print(Self.header + self.row(shrinker))
         shrinker.shrink()
         let isStopped = trials.isStopped
-        stop.release()
+        stop.unblock()
         self.console.print(self.row(shrinker))
-        if trials.lacksRoom { self.tellLackOfRoom() }
+        if trials.hasSpawnFailed { self.reportSpawnFailure() }
         if let problem = self.problem {
             self.console.error("cannot write \(self.file): \(problem)", hint: "Give --output FILE.")
         }
-        self.tell(shrinker, isStopped)
+        self.printResult(shrinker, isStopped: isStopped)
         return SimVerdict.wrong.exitCode
     }
 
-    private func tellLackOfRoom() {
+    private func reportSpawnFailure() {
         self.console.error("cannot start a process for --shrink", hint: "See ulimit -a.")
     }
 
-    // MARK: On the way
+    // MARK: Progress
 
-    private func take(_ shrinker: Shrinker<SimTrials>, _ isSmaller: Bool) {
-        if isSmaller { self.keep(shrinker) }
+    private func handleProgress(_ shrinker: Shrinker<ProcessTrialRunner>, isSmaller: Bool) {
+        if isSmaller { self.saveScenario(shrinker) }
         let pace = isSmaller ? Self.pace.smaller : Self.pace.same
-        guard monotonicSeconds() - self.toldAt >= pace else { return }
+        guard monotonicSeconds() - self.lastPrintedAt >= pace else { return }
         self.console.print(self.row(shrinker))
     }
 
-    private func keep(_ shrinker: Shrinker<SimTrials>) {
+    private func saveScenario(_ shrinker: Shrinker<ProcessTrialRunner>) {
         var json = shrinker.scenario.json
         if let bug = self.options.bug { json["bug"] = .string(bug.name) }
         if let failure = shrinker.trial.failure { json["failure"] = .string(failure.text) }
@@ -90,29 +89,29 @@ final class SimShrink {
 
     private static let header =
         ["elapsed", "runs", "regions", "faults", "keys", "operations", "time"]
-        .map { SimOutcome.right($0, 11) }.joined() + "  trying\n"
+        .map { SimOutcome.rightAligned($0, 11) }.joined() + "  trying\n"
 
-    private func row(_ shrinker: Shrinker<SimTrials>) -> String {
-        self.toldAt = monotonicSeconds()
+    private func row(_ shrinker: Shrinker<ProcessTrialRunner>) -> String {
+        self.lastPrintedAt = monotonicSeconds()
         let scenario = shrinker.scenario
         let load = scenario.workload
         let cells = [
-            SimOutcome.decimal(self.toldAt - self.began, 0) + " s", "\(shrinker.runs)",
+            SimOutcome.decimal(self.lastPrintedAt - self.began, 0) + " s", "\(shrinker.runs)",
             "\(scenario.plan.regions.count)", "\(scenario.faults.count)",
             "\(load.onlyKeys?.count ?? load.keys)", "\(shrinker.trial.operations)",
             SimOutcome.decimal(Double(scenario.duration) / 1e9, 2) + " s",
         ]
-        return cells.map { SimOutcome.right($0, 11) }.joined() + "  \(shrinker.step)\n"
+        return cells.map { SimOutcome.rightAligned($0, 11) }.joined() + "  \(shrinker.step)\n"
     }
 
-    private static func text(_ failure: Failure?) -> String {
+    private static func text(_ failure: SimulationFailure?) -> String {
         failure.map { "  \($0.source.rawValue): " + SimOutcome.indented($0.text) } ?? ""
     }
 
     // MARK: In the end
 
-    /// The run of what is left, for people.
-    private func tell(_ shrinker: Shrinker<SimTrials>, _ isStopped: Bool) {
+    /// Prints a narrative of the smallest scenario.
+    private func printResult(_ shrinker: Shrinker<ProcessTrialRunner>, isStopped: Bool) {
         self.console.print(
             isStopped ? "\nstopped; smallest scenario so far:\n\n" : "\nsmallest scenario:\n\n"
         )
@@ -121,13 +120,13 @@ final class SimShrink {
             let report = Simulator.run(scenario, self.options.simulation)
             if let history = report.history {
                 let end = report.clientsBegan + scenario.duration
-                let account = Account(
+                let narrative = FailureNarrative(
                     scenario,
                     history,
                     of: shrinker.trial.failure,
                     until: shrinker.options.endsWithFaults ? end : nil
                 )
-                self.console.print(account.lines.joined(separator: "\n") + "\n")
+                self.console.print(narrative.lines.joined(separator: "\n") + "\n")
             }
         }
         self.console.print("\n" + Self.text(shrinker.trial.failure) + "\n")

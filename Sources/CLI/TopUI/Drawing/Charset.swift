@@ -1,17 +1,17 @@
 import CommandKit
 
-/// What a terminal can show: all characters, or those of ASCII alone.
+/// The characters that a terminal can display.
 public enum Charset: Sendable {
     case unicode, ascii
 
-    /// The text in these characters, safe to write.
-    func line(_ text: String) -> String {
-        let line = CellText.line(text)
+    /// Converts text to this character set, and makes it safe to print.
+    func printable(_ text: String) -> String {
+        let line = CellText.sanitizedLine(text)
         guard self == .ascii, !line.utf8.allSatisfy({ $0 < 0x80 }) else { return line }
-        return line.reduce(into: "") { $0 += $1.isASCII ? String($1) : Self.plain($1) }
+        return line.reduce(into: "") { $0 += $1.isASCII ? String($1) : Self.asciiFallback($1) }
     }
 
-    private static func plain(_ character: Character) -> String {
+    private static func asciiFallback(_ character: Character) -> String {
         switch character {
         case "→": "->"
         case "←": "<-"
@@ -34,7 +34,7 @@ public enum Charset: Sendable {
         }
     }
 
-    /// Heights from nothing to full.
+    /// The bar characters, from lowest to highest.
     var bars: [Character] {
         switch self {
         case .unicode: Self.blocks

@@ -1,29 +1,29 @@
 import CommandKit
 
-/// How a cell looks; what it says never depends on that alone.
-public struct Look: Equatable, Sendable {
+/// A cell's color and weight, which never carry information on their own.
+public struct ScreenStyle: Equatable, Sendable {
     public enum Tone: Sendable { case plain, dim, good, warning, bad, accent }
 
     var tone = Tone.plain
     var isBold = false
-    /// Dark on light, as what is selected.
+    /// Whether to use reverse video, as for the selection.
     var isReversed = false
 
-    public static let plain = Look()
-    public static let dim = Look(tone: .dim)
-    public static let good = Look(tone: .good)
-    public static let warning = Look(tone: .warning)
-    public static let bad = Look(tone: .bad)
-    public static let accent = Look(tone: .accent)
-    public static let bold = Look(isBold: true)
+    public static let plain = ScreenStyle()
+    public static let dim = ScreenStyle(tone: .dim)
+    public static let good = ScreenStyle(tone: .good)
+    public static let warning = ScreenStyle(tone: .warning)
+    public static let bad = ScreenStyle(tone: .bad)
+    public static let accent = ScreenStyle(tone: .accent)
+    public static let bold = ScreenStyle(isBold: true)
 }
 
 public struct Cell: Equatable, Sendable {
-    /// Nil right of a character that takes two columns.
+    /// The character, or nil for the second column of a wide character.
     public var character: Character?
-    public var look: Look
+    public var style: ScreenStyle
 
-    static let blank = Cell(character: " ", look: .plain)
+    static let blank = Cell(character: " ", style: .plain)
 }
 
 public struct ScreenSize: Equatable, Sendable {
@@ -36,7 +36,7 @@ public struct ScreenSize: Equatable, Sendable {
     }
 }
 
-/// A whole screen: rows of cells, on which text is put at its place.
+/// The contents of the entire screen, as rows of cells.
 public struct Frame: Equatable, Sendable {
     public enum Alignment { case left, right }
 
@@ -51,11 +51,11 @@ public struct Frame: Equatable, Sendable {
         self.rows = [[Cell]](repeating: row, count: size.rows)
     }
 
-    /// Puts a text into so many columns, or into all that are left; gives the column behind it.
+    /// Draws text in `width` columns, or in the rest of the row, and returns the next column.
     @discardableResult
     public mutating func put(
         _ text: String,
-        _ look: Look = .plain,
+        _ style: ScreenStyle = .plain,
         row: Int,
         at column: Int,
         width: Int? = nil,
@@ -64,44 +64,44 @@ public struct Frame: Equatable, Sendable {
         let room = min(width ?? .max, self.size.columns - column)
         guard self.rows.indices.contains(row), column >= 0, room > 0 else { return column }
         let ellipsis: Character = self.charset == .unicode ? "…" : "~"
-        let line = CellText.fitted(self.charset.line(text), to: room, ellipsis: ellipsis)
-        var place = column
-        if alignment == .right { place += room - CellText.columns(of: line) }
-        // Of a character of two columns no half stays.
-        if place > 0, self.rows[row][place].character == nil {
-            self.rows[row][place - 1].character = " "
+        let line = CellText.truncated(self.charset.printable(text), to: room, ellipsis: ellipsis)
+        var cursor = column
+        if alignment == .right { cursor += room - CellText.columns(of: line) }
+        // Never leave half of a wide character.
+        if cursor > 0, self.rows[row][cursor].character == nil {
+            self.rows[row][cursor - 1].character = " "
         }
         for character in line {
-            self.rows[row][place] = Cell(character: character, look: look)
-            place += 1
+            self.rows[row][cursor] = Cell(character: character, style: style)
+            cursor += 1
             if CellText.columns(of: character) == 2 {
-                self.rows[row][place] = Cell(character: nil, look: look)
-                place += 1
+                self.rows[row][cursor] = Cell(character: nil, style: style)
+                cursor += 1
             }
         }
-        if place < self.size.columns, self.rows[row][place].character == nil {
-            self.rows[row][place].character = " "
+        if cursor < self.size.columns, self.rows[row][cursor].character == nil {
+            self.rows[row][cursor].character = " "
         }
-        return place
+        return cursor
     }
 
-    /// Puts one character of one column, such as those of bars, which are many.
-    mutating func put(_ character: Character, _ look: Look, row: Int, at column: Int) {
+    /// Draws one narrow character, as a fast path for bars.
+    mutating func put(_ character: Character, _ style: ScreenStyle, row: Int, at column: Int) {
         guard self.rows.indices.contains(row), self.rows[row].indices.contains(column) else {
             return
         }
-        self.rows[row][column] = Cell(character: character, look: look)
+        self.rows[row][column] = Cell(character: character, style: style)
     }
 
-    /// Changes how a part of a row looks.
-    mutating func restyle(row: Int, _ columns: Range<Int>, _ change: (inout Look) -> Void) {
+    /// Changes the style of part of a row.
+    mutating func restyle(row: Int, _ columns: Range<Int>, _ change: (inout ScreenStyle) -> Void) {
         guard self.rows.indices.contains(row) else { return }
         for column in columns.clamped(to: 0..<self.size.columns) {
-            change(&self.rows[row][column].look)
+            change(&self.rows[row][column].style)
         }
     }
 
-    /// What is to be read, without looks and blanks at the end.
+    /// The plain text, without styles or trailing blanks.
     public var text: String {
         var lines = self.rows.map { row in
             var line = String(row.compactMap(\.character))

@@ -1,55 +1,54 @@
 import CommandKit
 import Dashboard
 
-/// The lag of one way over the last minutes, as bars that all ways have in common: a bar says how
-/// long, not how long for this way.
+/// One link's recent replication lag, as bars on a scale that all links share.
 struct LagHistory {
     enum Bar: Equatable {
-        /// Nobody looked, or nothing was on its way.
+        /// There was no sample, or no change in flight.
         case none, quiet
-        /// From 0 to 7; and whether anything could pass.
-        case height(Int, Moment.Link)
+        /// A height from 0 to 7, with the link's state.
+        case height(Int, TimelineSample.LinkState)
     }
 
-    /// Changes that are on their way are no older.
+    /// The normal maximum age of a change in flight, in microseconds.
     static let usualMax: UInt64 = 1_000_000
 
-    /// From here on people notice.
+    /// The lag above which a link counts as late.
     static let lateFrom: UInt64 = 2_000_000
 
-    /// In microseconds, from where a bar is one higher: links of a continent, of the world; then
-    /// what people notice.
+    /// The lag in microseconds at which each bar height begins.
+    ///
+    /// The steps cover continental links, then global links, then noticeable delays.
     static let steps: [UInt64] = [
         60_000, 120_000, 250_000, 1_000_000, 3_000_000, 10_000_000, 30_000_000,
     ]
 
-    /// Ten minutes are known.
+    /// The number of bars for the ten minutes of available history.
     static let barsMax = 120
 
     /// How high a lag is, from 0 to 7.
     static func height(of lag: UInt64) -> Int { self.steps.filter { lag >= $0 }.count }
 
-    /// Seconds that a bar stands for.
-    static func step(width: Int) -> UInt64 { width < 30 ? 10 : 5 }
+    static func secondsPerBar(width: Int) -> UInt64 { width < 30 ? 10 : 5 }
 
-    /// The latest last.
-    static func bars(of way: Int, in film: FilmCopy, width: Int) -> [Bar] {
-        let step = self.step(width: width) * 1_000_000
-        // Bounds that stand still, so that a bar once drawn does not change.
-        let last = (film.last?.at ?? 0) / step
+    /// Returns a link's bars, oldest first.
+    static func bars(of link: Int, in timeline: TimelineMirror, width: Int) -> [Bar] {
+        let step = self.secondsPerBar(width: width) * 1_000_000
+        // Use fixed boundaries, so that a finished bar never changes.
+        let last = (timeline.last?.at ?? 0) / step
         var bars = [Bar](repeating: .none, count: width)
-        for moment in film.moments.reversed() {
-            let place = width - 1 - Int(last - moment.at / step)
-            guard place >= 0 else { break }
-            bars[place] = self.higher(bars[place], self.bar(of: moment.ways[way]))
+        for sample in timeline.samples.reversed() {
+            let index = width - 1 - Int(last - sample.at / step)
+            guard index >= 0 else { break }
+            bars[index] = self.higher(bars[index], self.bar(of: sample.links[link]))
         }
         return bars
     }
 
-    private static func bar(of way: Moment.Way) -> Bar {
-        guard way.sharesTable else { return .none }
-        guard let lag = way.lagKnown.number, lag > 0 else { return .quiet }
-        return .height(self.height(of: lag), way.link)
+    private static func bar(of link: TimelineSample.RegionLink) -> Bar {
+        guard link.sharesTable else { return .none }
+        guard let lag = link.effectiveLag.number, lag > 0 else { return .quiet }
+        return .height(self.height(of: lag), link.state)
     }
 
     private static func higher(_ one: Bar, _ other: Bar) -> Bar {
@@ -62,14 +61,15 @@ struct LagHistory {
     }
 }
 
-extension Moment.Way {
-    /// What changes took that arrived; or for how long some wait, once that is longer than usual.
-    var lagKnown: Measured {
-        let waiting = Measured(film: self.oldest)
+extension TimelineSample.RegionLink {
+    /// The lag of delivered changes, or the age of the oldest pending one if that is unusually
+    /// high.
+    var effectiveLag: BoundedMetric {
+        let waiting = BoundedMetric(timeline: self.oldest)
         guard let age = waiting.number, age > max(self.lag ?? 0, LagHistory.usualMax) else {
             return self.lag.map { .exact($0) } ?? .unknown
         }
-        // Ages that are told as "at most" are true to the second, which is all that is shown.
+        // An upper bound is accurate to the second, which is all that is displayed.
         return waiting == .atLeast(age) ? waiting : .exact(age)
     }
 }

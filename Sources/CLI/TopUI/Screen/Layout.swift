@@ -16,18 +16,17 @@ struct Area: Equatable, Sendable {
     }
 }
 
-/// Where each list stands: it depends on the cluster's shape alone, so that nothing moves when
-/// something happens.
+/// The area of each list, which depends only on the cluster's shape so that events move nothing.
 struct Layout: Equatable, Sendable {
     var regions: Area
     /// Empty without DAX.
     var caches: Area
     /// Empty without a global endpoint or a strong table.
-    var standings: Area
-    var ways: Area
-    /// Of one way's lag, large; empty where there is no room.
+    var statusLines: Area
+    var links: Area
+    /// The large chart of one link's lag, which is empty if there is no room.
     var chart: Area
-    /// Of faults and events.
+    /// The area for faults and events.
     var rest: Area
 
     /// A heading and some lines, for faults and events together.
@@ -39,14 +38,14 @@ struct Layout: Equatable, Sendable {
         let columns = screen.size.columns
         let isWide = columns >= TopScreen.columnsWide
         let left = 0..<(isWide ? columns * 3 / 5 : columns)
-        let cacheCount = screen.film.last?.caches.count ?? 0
-        let regionLines = 1 + screen.film.regions.count
+        let cacheCount = screen.timeline.last?.caches.count ?? 0
+        let regionLines = 1 + screen.timeline.regions.count
         let cacheLines = cacheCount > 0 ? 1 + cacheCount : 0
-        let regionsWanted = regionLines + cacheLines + (screen.film.last?.standingLines ?? 0)
-        let waysWanted = 1 + screen.film.ways.count
+        let regionsWanted = regionLines + cacheLines + (screen.timeline.last?.statusLineCount ?? 0)
+        let linksWanted = 1 + screen.timeline.links.count
         let restMin = isWide ? 0 : Self.restMin
-        // Blank lines go first where there is little room.
-        let needed = regionsWanted + min(waysWanted, Self.linesMin) + restMin + 2
+        // Drop blank lines first if space is short.
+        let needed = regionsWanted + min(linksWanted, Self.linesMin) + restMin + 2
         let gap = needed <= rows.count ? 1 : 0
         let regionsEnd = min(
             rows.lowerBound + regionsWanted,
@@ -56,17 +55,17 @@ struct Layout: Equatable, Sendable {
         self.regions = Area(rows: rows.lowerBound..<cachesStart, columns: left)
         let cachesEnd = min(cachesStart + cacheLines, regionsEnd)
         self.caches = Area(rows: cachesStart..<cachesEnd, columns: left)
-        self.standings = Area(rows: cachesEnd..<regionsEnd, columns: left)
-        let waysStart = regionsEnd + gap
-        let room = rows.upperBound - waysStart
-        let waysCount = min(
-            waysWanted,
+        self.statusLines = Area(rows: cachesEnd..<regionsEnd, columns: left)
+        let linksStart = regionsEnd + gap
+        let room = rows.upperBound - linksStart
+        let linksCount = min(
+            linksWanted,
             isWide ? room : max(min(room, Self.linesMin), room - gap - Self.restMin)
         )
-        self.ways = Area(rows: waysStart..<waysStart + waysCount, columns: left)
-        let below = waysStart + waysCount + gap
+        self.links = Area(rows: linksStart..<linksStart + linksCount, columns: left)
+        let below = linksStart + linksCount + gap
         let hasChart =
-            !screen.isStill && !screen.film.ways.isEmpty
+            !screen.isStatic && !screen.timeline.links.isEmpty
             && rows.upperBound - below
                 >= TopScreen.chartHeight + (isWide ? 0 : gap + Self.restWithChart)
         let chartEnd = hasChart ? below + TopScreen.chartHeight : below

@@ -1,27 +1,27 @@
 import CommandKit
 import Dashboard
 
-/// How a region is; the live page says the same of it.
+/// A region's health, classified as in the dashboard.
 enum RegionState: Equatable {
     case unknown, starting, up
-    /// So many of its nodes are ready, and these are a majority.
+    /// Some but not all nodes are ready, and they are a majority.
     case partly(Int, of: Int)
-    /// As many, and too few.
+    /// The ready nodes are not a majority.
     case minority(Int, of: Int)
     /// Too few nodes are ready, but some partitions still have their leaders.
     case partlyDown
     case down
-    /// Its endpoint fails clients, so: `never answers`.
+    /// The endpoint has the fault that the text describes.
     case failing(String)
 
-    init(of region: Int, in film: FilmCopy) {
-        guard let moment = film.last else {
+    init(of region: Int, in timeline: TimelineMirror) {
+        guard let sample = timeline.last else {
             self = .unknown
             return
         }
-        let states = film.nodes(of: region).map { moment.nodes[$0].state }
+        let states = timeline.nodes(of: region).map { sample.nodes[$0].state }
         let ready = states.filter { $0 == "ready" }.count
-        let running = film.nodes(of: region).map { moment.nodes[$0] }.filter {
+        let running = timeline.nodes(of: region).map { sample.nodes[$0] }.filter {
             ["ready", "leaderless"].contains($0.state)
         }
         if ready == states.count {
@@ -39,22 +39,22 @@ enum RegionState: Equatable {
             self =
                 isMajority ? .partly(ready, of: states.count) : .minority(ready, of: states.count)
         }
-        guard let outage = moment.regions[region].outage else { return }
-        // A lesser fault of the endpoint does not hide that the nodes serve nobody.
+        guard let outage = sample.regions[region].outage else { return }
+        // A mild endpoint fault must not hide that the nodes are unavailable.
         if self.isServed || !Self.failing(outage).isServed { self = .failing(outage) }
     }
 
-    /// Clients get what they ask for, if late or not always.
+    /// Whether clients are served, even if slowly or only partly.
     var isServed: Bool {
         switch self {
         case .up, .partly: true
         case .failing(let outage):
-            outage == OutageWords.answersLate || outage == OutageWords.failsSome
+            outage == DegradedEndpointText.respondsLate || outage == DegradedEndpointText.failsSome
         case .unknown, .starting, .minority, .partlyDown, .down: false
         }
     }
 
-    /// In six columns.
+    /// A label that fits six columns.
     var word: String {
         switch self {
         case .unknown: "–"
@@ -64,14 +64,14 @@ enum RegionState: Equatable {
         case .partly(let ready, let count), .minority(let ready, let count): "\(ready) of \(count)"
         case .down: "down"
         case .failing("never answers"): "silent"
-        case .failing(OutageWords.answersLate): "slow"
-        case .failing(OutageWords.failsSome): "partly"
+        case .failing(DegradedEndpointText.respondsLate): "slow"
+        case .failing(DegradedEndpointText.failsSome): "partly"
         case .failing(let outage): outage.hasPrefix("refuse") ? "refuse" : "errors"
         }
     }
 
-    /// As a sentence goes on behind the region's name.
-    var saying: String {
+    /// The phrase that follows the region's name in a sentence.
+    var phrase: String {
         switch self {
         case .unknown: "unknown"
         case .starting: "starting"
@@ -82,12 +82,12 @@ enum RegionState: Equatable {
         case .down: "down"
         // The values of `outage` are stable JSON; the screen uses the names of `--shape`.
         case .failing("never answers"): "silent"
-        case .failing(OutageWords.answersLate): "slow"
+        case .failing(DegradedEndpointText.respondsLate): "slow"
         case .failing(let outage): outage.replacing("answers ", with: "returns error ")
         }
     }
 
-    var look: Look {
+    var style: ScreenStyle {
         switch self {
         case .unknown: .dim
         case .up: .good
@@ -98,11 +98,11 @@ enum RegionState: Equatable {
     }
 }
 
-extension Moment.Link {
+extension TimelineSample.LinkState {
     /// Changes cannot pass.
     var isClosed: Bool { self == .cut || self == .paused }
 
-    var look: Look {
+    var style: ScreenStyle {
         switch self {
         case .open, .unused: .dim
         case .slow, .lossy, .partlyCut: .warning

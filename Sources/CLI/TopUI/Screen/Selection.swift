@@ -1,40 +1,40 @@
 import Dashboard
 
-/// The thing that keys act on.
+/// The region, node, link or fault that keys act on.
 public enum Selection: Equatable, Sendable {
-    case region(Int), node(Int), way(Int)
+    case region(Int), node(Int), link(Int)
     case fault(String)
 
-    /// Its name, for people.
-    func name(in film: FilmCopy) -> String {
+    /// Returns the display name.
+    func name(in timeline: TimelineMirror) -> String {
         switch self {
-        case .region(let region): return film.regions[region].name
-        case .node(let node): return film.nodes[node].name
-        case .way(let way):
-            let (from, to) = film.ways[way]
-            return "\(film.regions[from].name) ⇄ \(film.regions[to].name)"
+        case .region(let region): return timeline.regions[region].name
+        case .node(let node): return timeline.nodes[node].name
+        case .link(let link):
+            let (from, to) = timeline.links[link]
+            return "\(timeline.regions[from].name) ⇄ \(timeline.regions[to].name)"
         case .fault(let id): return id
         }
     }
 
-    /// Whether a film has such a thing.
-    func exists(in film: FilmCopy) -> Bool {
+    /// Whether the selection exists in the timeline.
+    func exists(in timeline: TimelineMirror) -> Bool {
         switch self {
-        case .region(let region): film.regions.indices.contains(region)
-        case .node(let node): film.nodes.indices.contains(node)
-        case .way(let way): film.ways.indices.contains(way)
-        case .fault(let id): film.inForce.contains { $0.id == id }
+        case .region(let region): timeline.regions.indices.contains(region)
+        case .node(let node): timeline.nodes.indices.contains(node)
+        case .link(let link): timeline.links.indices.contains(link)
+        case .fault(let id): timeline.activeFaults.contains { $0.id == id }
         }
     }
 
-    /// The latest fault that touches it, which "heal" then means.
-    func fault(in film: FilmCopy) -> FaultBand? {
-        film.inForce.last { fault in
+    /// Returns the latest active fault that affects the selection, which is the one to heal.
+    func fault(in timeline: TimelineMirror) -> FaultBand? {
+        timeline.activeFaults.last { fault in
             switch self {
             case .region(let region): return fault.regions.contains(region)
             case .node(let node): return fault.nodes.contains(node)
-            case .way(let way):
-                let (from, to) = film.ways[way]
+            case .link(let link):
+                let (from, to) = timeline.links[link]
                 return fault.regions.contains(from) && fault.regions.contains(to)
             case .fault(let id): return fault.id == id
             }
@@ -42,9 +42,9 @@ public enum Selection: Equatable, Sendable {
     }
 }
 
-extension FilmCopy {
-    /// The oldest first.
-    var inForce: [FaultBand] { self.faults.filter { $0.to == nil } }
+extension TimelineMirror {
+    /// The active faults, oldest first.
+    var activeFaults: [FaultBand] { self.faults.filter { $0.to == nil } }
 
     func nodes(of region: Int) -> [Int] {
         self.nodes.indices.filter { self.nodes[$0].region == region }

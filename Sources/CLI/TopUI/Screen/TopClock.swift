@@ -1,8 +1,8 @@
 import Glibc
 
-/// The time of day for people.
+/// Formats the time of day.
 enum TopClock {
-    /// `14:03:12`; of milliseconds since 1970.
+    /// Formats milliseconds since 1970 as `14:03:12`.
     static func text(milliseconds: UInt64, timeZone: Int?) -> String {
         let seconds = Int(milliseconds / 1_000)
         var (time, parts) = (time_t(seconds), tm())

@@ -5,8 +5,8 @@ import Dashboard
 
 extension TopScreen {
     func drawCaches(in area: Area, _ frame: inout Frame) {
-        guard area.rows.count > 1, let all = self.film.last?.caches else { return }
-        let grid = Grid(self.film, area)
+        guard area.rows.count > 1, let all = self.timeline.last?.caches else { return }
+        let grid = TopColumns(self.timeline, area)
         let (head, end) = (area.rows.lowerBound, area.columns.upperBound)
         let staleAt = min(grid.state + 40, end - Self.staleWidth)
         let nodesEnd = staleAt - 8
@@ -18,18 +18,18 @@ extension TopScreen {
         let caches =
             all.count < area.rows.count ? all : all.filter(\.isStale) + all.filter { !$0.isStale }
         for (row, cache) in zip(area.rows.dropFirst(), caches) {
-            let region = self.film.regions[cache.region].name
+            let region = self.timeline.regions[cache.region].name
             frame.put(region, row: row, at: grid.name)
             var column = grid.state
             for node in cache.nodes where column < nodesEnd {
                 let mark = node.state == "primary" ? "*" : node.serves ? "" : " " + node.state
                 let text = node.name.dropFirst("\(region)-dax-".count) + mark
-                let look: Look = node.serves ? .plain : .bad
+                let style: ScreenStyle = node.serves ? .plain : .bad
                 column =
-                    frame.put(String(text), look, row: row, at: column, width: nodesEnd - column)
+                    frame.put(String(text), style, row: row, at: column, width: nodesEnd - column)
                     + 2
             }
-            let rate = Figures.hitRate(cache.hits ?? 0, cache.misses ?? 0)
+            let rate = DisplayFormat.hitRate(cache.hits ?? 0, cache.misses ?? 0)
             let text = rate ?? (cache.hits == nil ? "–" : "idle")
             frame.put(
                 text,
@@ -39,20 +39,20 @@ extension TopScreen {
                 width: 5,
                 .right
             )
-            let look: Look = cache.isStale ? .warning : .dim
-            frame.put(cache.staleText, look, row: row, at: staleAt, width: end - staleAt)
+            let style: ScreenStyle = cache.isStale ? .warning : .dim
+            frame.put(cache.staleText, style, row: row, at: staleAt, width: end - staleAt)
         }
     }
 
     private static let staleWidth = 30
 }
 
-extension Moment.Cache {
+extension TimelineSample.Cache {
     var isStale: Bool { self.stale ?? 0 > 0 }
 
     /// `for another 4:12`.
     var leftText: String {
-        self.left.map { "for another " + TopFigures.span($0) } ?? "until evicted"
+        self.left.map { "for another " + TopNumberFormat.duration($0) } ?? "until evicted"
     }
 
     fileprivate var staleText: String {

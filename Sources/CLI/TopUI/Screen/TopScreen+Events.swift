@@ -10,11 +10,11 @@ extension TopScreen {
 
     func drawEvents(in area: Area, _ frame: inout Frame) {
         guard !area.isEmpty else { return }
-        let conflicts = self.film.events.filter { $0.kind == .conflict }
+        let conflicts = self.timeline.events.filter { $0.kind == .conflict }
         guard area.rows.count >= Self.conflictsFrom, !conflicts.isEmpty else {
-            return self.drawList("EVENTS", self.shared(max: area.rows.count - 1), area, &frame)
+            return self.drawList("EVENTS", self.collapsedEvents(max: area.rows.count - 1), area, &frame)
         }
-        let others = self.film.events.reversed().filter { $0.kind != .conflict }
+        let others = self.timeline.events.reversed().filter { $0.kind != .conflict }
         let half = area.rows.count / 2
         let first = min(others.count + 1, half)
         let top = Area(rows: area.rows.prefix(first), columns: area.columns)
@@ -23,12 +23,12 @@ extension TopScreen {
         self.drawList("CONFLICTS", latest, area.dropping(first + 1), &frame)
     }
 
-    private typealias Line = (event: FilmEvent, more: UInt64)
+    private typealias Line = (event: TimelineEvent, more: UInt64)
 
-    /// The latest events, each with how many conflicts stand right behind it.
-    private func shared(max: Int) -> [Line] {
+    /// Returns the latest events, collapsing consecutive conflicts into one line with a count.
+    private func collapsedEvents(max: Int) -> [Line] {
         var lines: [Line] = []
-        for event in self.film.events.reversed() {
+        for event in self.timeline.events.reversed() {
             if event.kind == .conflict, lines.last?.event.kind == .conflict {
                 lines[lines.count - 1].more += event.count
             } else if lines.count < max {
@@ -45,28 +45,28 @@ extension TopScreen {
         guard !area.isEmpty else { return }
         frame.put(lines.isEmpty ? "\(title)  none yet" : title, .dim, row: head, at: start)
         for (row, line) in zip(area.rows.dropFirst(), lines) {
-            let behind = frame.put(self.clock(line.event.at), .dim, row: row, at: start) + 2
-            let more = line.more == 0 ? "" : "  and \(TopFigures.count(line.more)) more"
+            let behind = frame.put(self.timeOfDay(line.event.at), .dim, row: row, at: start) + 2
+            let more = line.more == 0 ? "" : "  and \(TopNumberFormat.count(line.more)) more"
             let width = area.columns.upperBound - 1 - behind - more.count
             let text = line.event.text(width: width)
-            let end = frame.put(text, line.event.kind.look, row: row, at: behind, width: width)
+            let end = frame.put(text, line.event.kind.style, row: row, at: behind, width: width)
             frame.put(more, .dim, row: row, at: end)
         }
     }
 }
 
-extension FilmEvent {
-    /// Of a conflict also what was lost for what, where that fits.
+extension TimelineEvent {
+    /// Returns the event's text, adding a conflict's losing and winning values if they fit.
     fileprivate func text(width: Int) -> String {
         guard let lost = self.conflict["lost"]?.string, let won = self.conflict["won"]?.string
         else { return self.text }
-        let whole = "\(self.text): \(lost) lost to \(won)"
-        return CellText.columns(of: whole) <= width ? whole : self.text
+        let full = "\(self.text): \(lost) lost to \(won)"
+        return CellText.columns(of: full) <= width ? full : self.text
     }
 }
 
-extension FilmEvent.Kind {
-    fileprivate var look: Look {
+extension TimelineEvent.Kind {
+    fileprivate var style: ScreenStyle {
         if self == .fault { return .bad }
         if self == .heal { return .good }
         return [.conflict, .gateway, .node, .trigger, .cache].contains(self) ? .warning : .plain

@@ -2,15 +2,15 @@ import CommandKit
 import Dashboard
 import JSON
 
-// Faults in force, with their proof.
+// The active faults, with their probe results.
 
 extension TopScreen {
-    /// What events have in any case: a heading, and a line if there is one.
-    private var eventsMin: Int { self.film.events.isEmpty ? 1 : 2 }
+    /// The rows reserved for events: a heading, and one line if there is an event.
+    private var eventsMin: Int { self.timeline.events.isEmpty ? 1 : 2 }
 
-    /// Gives what is left for events.
+    /// Draws the active faults, and returns the area left for events.
     func drawFaults(in area: Area, _ frame: inout Frame) -> Area {
-        let faults = self.film.inForce
+        let faults = self.timeline.activeFaults
         let (head, column) = (area.rows.lowerBound, area.columns.lowerBound + 2)
         guard !faults.isEmpty else {
             frame.put("FAULTS  none active", .dim, row: head, at: column)
@@ -18,18 +18,18 @@ extension TopScreen {
         }
         let room = max(1, area.rows.count - 1 - self.eventsMin - self.gap(in: area))
         let selected = faults.firstIndex { self.selection == .fault($0.id) } ?? faults.count - 1
-        let shown = Window(count: faults.count, height: room, keeping: selected)
+        let shown = ListViewport(count: faults.count, height: room, keeping: selected)
         let count =
             shown.range.count < faults.count ? ", \(shown.range.count) of \(faults.count)" : ""
         frame.put("ACTIVE FAULTS" + count, .dim, row: head, at: column)
         var row = head + 1
-        for (place, fault) in faults[shown.range].enumerated() {
+        for (index, fault) in faults[shown.range].enumerated() {
             self.drawFault(fault, row, area, &frame)
-            if self.selection == .fault(fault.id) { self.mark(row, area, &frame) }
+            if self.selection == .fault(fault.id) { self.highlightRow(row, area, &frame) }
             row += 1
-            let left = head + 1 + room - row - (shown.range.count - place - 1)
-            for proof in fault.proof.prefix(left / (shown.range.count - place)) {
-                self.drawProof(proof, row, area, &frame)
+            let left = head + 1 + room - row - (shown.range.count - index - 1)
+            for proof in fault.proof.prefix(left / (shown.range.count - index)) {
+                self.drawProbeResult(proof, row, area, &frame)
                 row += 1
             }
         }
@@ -40,14 +40,14 @@ extension TopScreen {
 
     private func drawFault(_ fault: FaultBand, _ row: Int, _ area: Area, _ frame: inout Frame) {
         let start = area.columns.lowerBound + 2
-        var text = TopFigures.span(self.now - min(fault.from, self.now))
+        var text = TopNumberFormat.duration(self.now - min(fault.from, self.now))
         switch fault.state {
         case .measuring: text = "verifying  \(text)"
         case .healing: text = "healing  \(text)"
         case .inForce, .healed: break
         }
         if let until = fault.until {
-            text += "  heals in \(TopFigures.span(until - min(until, self.now)))"
+            text += "  heals in \(TopNumberFormat.duration(until - min(until, self.now)))"
         }
         let width = CellText.columns(of: text)
         let end = area.columns.upperBound - 1
@@ -57,9 +57,9 @@ extension TopScreen {
         frame.put(text, row: row, at: end - width, width: width)
     }
 
-    private func drawProof(_ proof: JSONValue, _ row: Int, _ area: Area, _ frame: inout Frame) {
-        let proof = Proof(proof)
-        let sign = frame.put(proof.sign, proof.look, row: row, at: area.columns.lowerBound + 7)
+    private func drawProbeResult(_ proof: JSONValue, _ row: Int, _ area: Area, _ frame: inout Frame) {
+        let proof = FaultProbeResult(proof)
+        let sign = frame.put(proof.sign, proof.style, row: row, at: area.columns.lowerBound + 7)
         let width = area.columns.upperBound - 2 - sign
         frame.put(proof.text(width: width), .dim, row: row, at: sign + 1, width: width)
     }

@@ -1,38 +1,38 @@
 import CommandKit
 public import Dashboard
 
-/// What is seen at one moment: a film, what is selected, and what was asked for.
+/// Everything on the screen: the timeline, the selection and the last action.
 ///
-/// A pure value, so that a test can hold a whole screen against a text.
+/// It is a pure value, so tests can compare an entire screen with a text.
 public struct TopScreen: Sendable {
-    /// Whether the cluster tells what there is to see.
-    public enum Contact: Equatable, Sendable {
+    /// Whether the cluster is sending updates.
+    public enum ConnectionState: Equatable, Sendable {
         case live
-        /// Nothing has come since the film's newest moment.
+        /// No update has arrived for a while.
         case silent
-        /// Its supervisor has ended.
+        /// The cluster's supervisor has exited.
         case ended
     }
 
     public enum Page: Equatable, Sendable { case cluster, help }
 
-    public var film: FilmCopy
+    public var timeline: TimelineMirror
     public var size: ScreenSize
     public var selection = Selection.region(0)
-    /// On the film's clock, in microseconds.
+    /// The current time on the timeline's clock, in microseconds.
     public var now: UInt64
-    public var contact = Contact.live
+    public var connection = ConnectionState.live
     public var page = Page.cluster
-    /// What was asked for last.
-    public var deed: Deed?
+    /// The most recent action.
+    public var action: TopAction?
     public var charset = Charset.unicode
-    /// Seconds east of Greenwich; nil for where this process is.
+    /// The offset from UTC in seconds, or nil for the local time zone.
     public var timeZone: Int?
-    /// Without keys: on paper, or for programs.
-    var isStill = false
+    /// Whether this is a non-interactive snapshot, without key hints.
+    var isStatic = false
 
-    public init(film: FilmCopy, size: ScreenSize, now: UInt64) {
-        self.film = film
+    public init(timeline: TimelineMirror, size: ScreenSize, now: UInt64) {
+        self.timeline = timeline
         self.size = size
         self.now = now
     }
@@ -41,25 +41,25 @@ public struct TopScreen: Sendable {
     var isLargeEnough: Bool {
         self.size.columns >= Self.sizeMin.columns && self.size.rows >= Self.sizeMin.rows
     }
-    /// From here on what happened stands beside how it is.
+    /// The width from which faults and events appear beside the cluster's state.
     static let columnsWide = 150
 
-    /// As high as all that is to be told.
-    public static func still(_ film: FilmCopy, columns: Int, charset: Charset) -> TopScreen {
+    /// Returns a non-interactive screen that is tall enough for all its content.
+    public static func snapshot(_ timeline: TimelineMirror, columns: Int, charset: Charset) -> TopScreen {
         let lists = [
-            film.regions.count, film.ways.count, film.inForce.reduce(0) { $0 + $1.proof.count + 1 },
+            timeline.regions.count, timeline.links.count, timeline.activeFaults.reduce(0) { $0 + $1.proof.count + 1 },
         ]
-        let caches = film.last?.caches.count ?? 0
+        let caches = timeline.last?.caches.count ?? 0
         let rows =
             (caches > 0 ? 4 + caches : 3) + lists.reduce(0) { $0 + $1 + 2 }
-            + (film.last?.standingLines ?? 0) + min(film.events.count, 10) + 2
+            + (timeline.last?.statusLineCount ?? 0) + min(timeline.events.count, 10) + 2
         var screen = TopScreen(
-            film: film,
+            timeline: timeline,
             size: ScreenSize(columns: columns, rows: max(rows, Self.sizeMin.rows)),
-            now: film.last?.at ?? 0
+            now: timeline.last?.at ?? 0
         )
         screen.charset = charset
-        screen.isStill = true
+        screen.isStatic = true
         return screen
     }
 
@@ -78,23 +78,23 @@ public struct TopScreen: Sendable {
         let layout = Layout(self, rows: self.bodyRows)
         self.drawRegions(in: layout.regions, &frame)
         self.drawCaches(in: layout.caches, &frame)
-        self.drawStandings(in: layout.standings, &frame)
-        self.drawWays(in: layout.ways, &frame)
+        self.drawStatusLines(in: layout.statusLines, &frame)
+        self.drawLinks(in: layout.links, &frame)
         self.drawChart(in: layout.chart, &frame)
         let rest = self.drawFaults(in: layout.rest, &frame)
         self.drawEvents(in: rest, &frame)
-        if self.contact != .live {
-            // It may be otherwise by now.
+        if self.connection != .live {
+            // Dim the data, because it may be out of date.
             for row in self.bodyRows {
                 frame.restyle(row: row, 0..<self.size.columns) { $0 = .dim }
             }
         }
-        if !self.isStill { self.drawFoot(&frame) }
+        if !self.isStatic { self.drawFooter(&frame) }
         return frame
     }
 
-    /// Between head and foot.
-    var bodyRows: Range<Int> { 3..<max(self.size.rows, Self.sizeMin.rows) - (self.isStill ? 0 : 2) }
+    /// The rows between the header and the footer.
+    var bodyRows: Range<Int> { 3..<max(self.size.rows, Self.sizeMin.rows) - (self.isStatic ? 0 : 2) }
 
     private func drawTooSmall(_ frame: inout Frame) {
         let (min, size) = (Self.sizeMin, self.size)
@@ -110,52 +110,52 @@ public struct TopScreen: Sendable {
 
     private func drawTitle(_ frame: inout Frame) {
         let right = self.size.columns - 1
-        var end = frame.put(self.film.title, .bold, row: 0, at: 1)
-        if let moment = self.film.last {
-            end = frame.put("up \(TopFigures.span(self.now))", .dim, row: 0, at: end + 3)
-            let count = moment.conflicts.map(TopFigures.count) ?? "–"
-            let look: Look = (moment.conflicts ?? 0) > 0 ? .warning : .dim
-            let noun = moment.conflicts == 1 ? "conflict" : "conflicts"
-            end = frame.put("\(count) \(noun)", look, row: 0, at: end + 3)
+        var end = frame.put(self.timeline.title, .bold, row: 0, at: 1)
+        if let sample = self.timeline.last {
+            end = frame.put("up \(TopNumberFormat.duration(self.now))", .dim, row: 0, at: end + 3)
+            let count = sample.conflicts.map(TopNumberFormat.count) ?? "–"
+            let style: ScreenStyle = (sample.conflicts ?? 0) > 0 ? .warning : .dim
+            let noun = sample.conflicts == 1 ? "conflict" : "conflicts"
+            end = frame.put("\(count) \(noun)", style, row: 0, at: end + 3)
         }
-        let keys = self.isStill ? "" : self.page == .help ? "Esc back" : "? help   q quit"
-        let text = [self.clock(self.now), keys].filter { !$0.isEmpty }.joined(separator: "   ")
+        let keys = self.isStatic ? "" : self.page == .help ? "Esc back" : "? help   q quit"
+        let text = [self.timeOfDay(self.now), keys].filter { !$0.isEmpty }.joined(separator: "   ")
         frame.put(text, .dim, row: 0, at: end + 3, width: right - end - 3, .right)
     }
 
-    /// The sentence has two lines, so that nothing below moves.
+    /// Draws the headline in two reserved lines, so that nothing below it moves.
     private func drawState(_ frame: inout Frame) {
-        let (text, look) = self.state
+        let (text, style) = self.state
         let width = self.size.columns - 2
-        for (index, line) in CellText.broken(text, at: width, lines: 2).enumerated() {
-            frame.put(line, look, row: 1 + index, at: 1, width: width)
+        for (index, line) in CellText.wrapped(text, at: width, lines: 2).enumerated() {
+            frame.put(line, style, row: 1 + index, at: 1, width: width)
         }
     }
 
-    private var state: (String, Look) {
-        guard let last = self.film.last,
-            let sentence = StateSentence(self.film, now: self.now)
+    private var state: (String, ScreenStyle) {
+        guard let last = self.timeline.last,
+            let sentence = ClusterHeadline(self.timeline, now: self.now)
         else { return ("Waiting for data from the cluster.", .warning) }
-        let ago = TopFigures.span(self.now - min(last.at, self.now))
-        switch self.contact {
+        let ago = TopNumberFormat.duration(self.now - min(last.at, self.now))
+        switch self.connection {
         case .live:
-            return (sentence.text, sentence.look)
+            return (sentence.text, sentence.style)
         case .silent:
             let text =
-                "No response from the cluster since \(self.clock(last.at)) (\(ago) ago). Showing "
+                "No response from the cluster since \(self.timeOfDay(last.at)) (\(ago) ago). Showing "
                 + "its last known state."
-            return (text, Look(tone: .bad, isBold: true))
+            return (text, ScreenStyle(tone: .bad, isBold: true))
         case .ended:
             let text =
-                "The cluster has stopped. Showing its state at \(self.clock(last.at)). "
-                + (self.isStill ? "" : "Press q to quit, or wait for it to restart.")
-            return (text, Look(tone: .bad, isBold: true))
+                "The cluster has stopped. Showing its state at \(self.timeOfDay(last.at)). "
+                + (self.isStatic ? "" : "Press q to quit, or wait for it to restart.")
+            return (text, ScreenStyle(tone: .bad, isBold: true))
         }
     }
 
-    /// `14:03:12`, of a time of the film.
-    func clock(_ time: UInt64) -> String {
-        guard let began = self.film.beganAtMilliseconds else { return TopFigures.span(time) }
+    /// Formats a timeline time as `14:03:12`.
+    func timeOfDay(_ time: UInt64) -> String {
+        guard let began = self.timeline.beganAtMilliseconds else { return TopNumberFormat.duration(time) }
         return TopClock.text(milliseconds: began + time / 1_000, timeZone: self.timeZone)
     }
 }

@@ -1,19 +1,18 @@
 import Dashboard
 
-/// The requests of a region that were answered over the last minutes, as parts of the most there
-/// ever were in that time.
+/// A region's recent rate of served requests, relative to its peak in that period.
 enum TrafficHistory {
-    /// From 0 to 7, the latest last; nil where nothing is known.
-    static func bars(of region: Int, in film: FilmCopy, width: Int) -> [Int?] {
-        let step = LagHistory.step(width: width) * 1_000_000
-        let last = (film.last?.at ?? 0) / step
+    /// Returns heights from 0 to 7, oldest first, with nil where there is no data.
+    static func bars(of region: Int, in timeline: TimelineMirror, width: Int) -> [Int?] {
+        let step = LagHistory.secondsPerBar(width: width) * 1_000_000
+        let last = (timeline.last?.at ?? 0) / step
         var most = [UInt64?](repeating: nil, count: width)
-        for moment in film.moments.reversed() {
-            let place = width - 1 - Int(last - moment.at / step)
-            guard place >= 0 else { break }
-            let figures = moment.regions[region]
-            guard let reads = figures.reads, let writes = figures.writes else { continue }
-            most[place] = max(most[place] ?? 0, reads + writes)
+        for sample in timeline.samples.reversed() {
+            let index = width - 1 - Int(last - sample.at / step)
+            guard index >= 0 else { break }
+            let metrics = sample.regions[region]
+            guard let reads = metrics.reads, let writes = metrics.writes else { continue }
+            most[index] = max(most[index] ?? 0, reads + writes)
         }
         guard let top = most.compactMap({ $0 }).max(), top > 0 else {
             return most.map { $0.map { _ in 0 } }

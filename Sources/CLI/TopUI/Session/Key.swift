@@ -1,4 +1,4 @@
-/// A key as people know it.
+/// A key press.
 public enum Key: Equatable, Sendable {
     case character(Character)
     case up, down, left, right, pageUp, pageDown, tab, backTab, escape
@@ -7,13 +7,13 @@ public enum Key: Equatable, Sendable {
     /// Ctrl-L: draw all again.
     case redraw
 
-    /// Reads what a terminal sent for some keys; sequences that mean nothing here are left out.
-    public static func all(in bytes: [UInt8]) -> [Key] {
+    /// Decodes terminal input, ignoring unknown sequences.
+    public static func parse(_ bytes: [UInt8]) -> [Key] {
         var keys: [Key] = []
         var rest = bytes[...]
         while let byte = rest.popFirst() {
             switch byte {
-            case 0x1B: if let key = self.escaped(&rest) { keys.append(key) }
+            case 0x1B: if let key = self.parseEscapeSequence(&rest) { keys.append(key) }
             case 0x03: keys.append(.interrupt)
             case 0x09: keys.append(.tab)
             case 0x0C: keys.append(.redraw)
@@ -25,7 +25,7 @@ public enum Key: Equatable, Sendable {
     }
 
     /// Whether a sequence has begun and not ended: `ESC [` or `ESC O`, parameters, a last byte.
-    public static func isCut(_ bytes: [UInt8]) -> Bool {
+    public static func endsMidSequence(_ bytes: [UInt8]) -> Bool {
         guard let escape = bytes.lastIndex(of: 0x1B) else { return false }
         let rest = bytes[(escape + 1)...]
         guard let first = rest.first else { return true }
@@ -33,11 +33,11 @@ public enum Key: Equatable, Sendable {
         return !rest.dropFirst().contains { (0x40...0x7E).contains($0) }
     }
 
-    /// What follows an escape: `[A`, `OA`, `[5~`, `[1;2A`, or nothing when it is that key itself.
-    private static func escaped(_ rest: inout ArraySlice<UInt8>) -> Key? {
+    /// Parses `[A`, `OA`, `[5~` or `[1;2A` after an escape byte, which alone is the Escape key.
+    private static func parseEscapeSequence(_ rest: inout ArraySlice<UInt8>) -> Key? {
         guard let next = rest.first, next != 0x1B else { return .escape }
         rest.removeFirst()
-        // With another key it is Alt, which means nothing here.
+        // Escape followed by another key means Alt, which is unused.
         guard next == UInt8(ascii: "[") || next == UInt8(ascii: "O") else { return nil }
         let parameters = rest.prefix { (0x20...0x3F).contains($0) }
         rest = rest.dropFirst(parameters.count)

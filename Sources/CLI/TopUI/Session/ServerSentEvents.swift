@@ -12,7 +12,7 @@ public struct ServerSentEvents {
         }
     }
 
-    private enum Phase { case head, events, refused }
+    private enum Phase { case head, events, rejected }
 
     private var phase = Phase.head
     private var rest: [UInt8] = []
@@ -22,16 +22,16 @@ public struct ServerSentEvents {
 
     public init() {}
 
-    /// The answer is no such stream.
-    public var isRefused: Bool { self.phase == .refused }
+    /// Whether the response has a status other than 200.
+    public var isRejected: Bool { self.phase == .rejected }
 
-    /// The events that are whole with these bytes.
+    /// Consumes bytes, and returns the events that they complete.
     public mutating func read(_ bytes: some Sequence<UInt8>) -> [Event] {
         self.rest.append(contentsOf: bytes)
         var events: [Event] = []
         var start = 0
         while let end = self.rest[max(start, self.searched)...].firstIndex(of: UInt8(ascii: "\n")) {
-            if let event = self.line(self.rest[start..<end]) { events.append(event) }
+            if let event = self.parseLine(self.rest[start..<end]) { events.append(event) }
             start = end + 1
         }
         self.rest.removeFirst(start)
@@ -39,12 +39,12 @@ public struct ServerSentEvents {
         return events
     }
 
-    private mutating func line(_ line: ArraySlice<UInt8>) -> Event? {
+    private mutating func parseLine(_ line: ArraySlice<UInt8>) -> Event? {
         switch self.phase {
-        case .refused: return nil
+        case .rejected: return nil
         case .head:
             if line.starts(with: "HTTP/".utf8), !line.dropFirst(8).starts(with: " 200".utf8) {
-                self.phase = .refused
+                self.phase = .rejected
             } else if line.elementsEqual("\r".utf8) {
                 self.phase = .events
             }

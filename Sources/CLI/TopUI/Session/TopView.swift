@@ -5,8 +5,7 @@ import HTTP
 import HTTPClient
 import JSON
 
-/// The view while it is seen: joins keys, the cluster's film and the clock to what `TopState` makes
-/// of them, and draws that four times a second.
+/// Feeds keys, the live timeline and the clock into `TopState`, and draws four times a second.
 @MainLoop final class TopView {
     private var state: TopState
     private var cluster: ClusterState
@@ -15,15 +14,15 @@ import JSON
     private let http: HTTPClient
     private var end: CheckedContinuation<Void, Never>?
 
-    /// When the newest moment came, on the loop's clock, and how long after the one before.
-    private var heardAt: UInt64
-    private var pause: UInt64 = 0
+    /// The loop time at which the latest sample arrived, and the interval before it.
+    private var lastSampleAt: UInt64
+    private var sampleInterval: UInt64 = 0
 
     private static let interval: UInt64 = 250_000_000
     private static let retryAfter: UInt64 = 500_000_000
-    /// A cluster that is busy takes its time.
+    /// The time without samples after which a cluster counts as silent, allowing for a busy one.
     private static let silentAfter: UInt64 = 3_000_000_000
-    private static let patienceMilliseconds: UInt64 = 180_000
+    private static let timeoutMilliseconds: UInt64 = 180_000
 
     init(_ state: TopState, _ cluster: ClusterState, _ terminal: TerminalDevice, on loop: EventLoop)
     {
@@ -32,47 +31,48 @@ import JSON
         self.terminal = terminal
         self.loop = loop
         self.http = HTTPClient(loop)
-        self.heardAt = loop.now
+        self.lastSampleAt = loop.now
     }
 
-    /// Returns when somebody wants to leave.
+    /// Runs the view until the user quits.
     func run() async throws(LoopError) {
-        for number in [SIGINT, SIGTERM, SIGHUP] { try self.loop.onSignal(number) { self.leave() } }
+        for number in [SIGINT, SIGTERM, SIGHUP] { try self.loop.onSignal(number) { self.quit() } }
         try self.loop.onSignal(SIGWINCH) { self.resize() }
         try self.loop.onSignal(SIGTSTP) {
-            self.terminal.leave()
-            // Returns once the shell has brought this back; nothing may be drawn before.
-            Self.stop()
-            self.comeBack()
+            self.terminal.restore()
+            // This returns when the shell resumes the process, and nothing may be drawn until then.
+            Self.suspendProcess()
+            self.resume()
         }
-        try self.loop.onSignal(SIGCONT) { self.comeBack() }
+        try self.loop.onSignal(SIGCONT) { self.resume() }
         let input = try self.loop.onInput(STDIN_FILENO) { self.readKeys() }
-        self.terminal.enter()
-        self.listen()
+        self.terminal.enterFullScreen()
+        self.subscribe()
         let timer = self.loop.timer(afterNanoseconds: 0, everyNanoseconds: Self.interval) {
             self.tick()
         }
         await withCheckedContinuation { self.end = $0 }
         timer.cancel()
         input.close()
-        self.terminal.leave()
+        self.terminal.restore()
     }
 
-    /// Stops as if nobody had asked for the signal: without a shell that could go on with this
-    /// process, as in `ssh -t HOST atoll top`, the system does not stop it.
-    private static func stop() {
+    /// Suspends the process with the default action of SIGTSTP.
+    ///
+    /// The system ignores it if no shell could resume the process, as in `ssh -t HOST atoll top`.
+    private static func suspendProcess() {
         var (plain, former) = (sigaction(), sigaction())
         sigaction(SIGTSTP, &plain, &former)
         raise(SIGTSTP)
         sigaction(SIGTSTP, &former, nil)
     }
 
-    private func comeBack() {
-        self.terminal.enter()
+    private func resume() {
+        self.terminal.enterFullScreen()
         self.resize()
     }
 
-    private func leave() {
+    private func quit() {
         self.end?.resume()
         self.end = nil
     }
@@ -81,103 +81,103 @@ import JSON
 
     private func tick() {
         let now = self.loop.now
-        let quiet = now - min(self.heardAt, now)
-        self.state.timePassed(sinceNews: quiet / 1_000)
-        if self.state.screen.contact == .live, quiet > Self.silentAfter + 2 * self.pause {
-            self.state.contactChanged(to: .silent)
+        let quiet = now - min(self.lastSampleAt, now)
+        self.state.advanceClock(sinceUpdate: quiet / 1_000)
+        if self.state.screen.connection == .live, quiet > Self.silentAfter + 2 * self.sampleInterval {
+            self.state.connectionChanged(to: .silent)
         }
         self.draw()
     }
 
     private func draw() {
         guard self.end != nil else { return }
-        if !self.terminal.show(self.state.screen.frame) { self.leave() }
+        if !self.terminal.show(self.state.screen.frame) { self.quit() }
     }
 
     private func resize() {
         if let size = TerminalDevice.size { self.state.resized(to: size) }
-        self.terminal.forget()
+        self.terminal.invalidate()
         self.draw()
     }
 
     // MARK: The cluster
 
-    /// Follows the live film: server-sent events, and a new connection whenever one ends.
-    private func listen() {
+    /// Subscribes to the live timeline's server-sent events, reconnecting whenever they end.
+    private func subscribe() {
         let port = self.cluster.controlPort
         self.loop.connect(port: port) { result in
-            guard case .success(let tcp) = result else { return self.listenLater() }
+            guard case .success(let tcp) = result else { return self.scheduleReconnect() }
             var events = ServerSentEvents()
             tcp.onRead = { bytes in
                 for event in events.read(bytes) {
                     guard let data = try? JSONValue(parsing: event.data) else { continue }
-                    self.received(event.name, data)
+                    self.handleEvent(event.name, data)
                 }
-                if events.isRefused { tcp.abort() }
+                if events.isRejected { tcp.abort() }
             }
-            tcp.onClose = { _ in self.listenLater() }
+            tcp.onClose = { _ in self.scheduleReconnect() }
             let target = "/v1/film/live?every=\(Self.interval / 1_000_000)"
             tcp.write(HTTPRequestBuilder.control("GET", target, host: "127.0.0.1:\(port)").bytes())
         }
     }
 
-    private func listenLater() {
-        self.loop.timer(afterNanoseconds: Self.retryAfter) { self.listenAgain() }
+    private func scheduleReconnect() {
+        self.loop.timer(afterNanoseconds: Self.retryAfter) { self.reconnect() }
     }
 
-    /// The cluster has ended, or only its answer has: its directory tells.
-    private func listenAgain() {
+    /// Reconnects if the cluster's directory shows that it is still running.
+    private func reconnect() {
         do throws(ClusterError) {
             self.cluster = try ClusterDirectory.running(named: self.cluster.name)
-            self.listen()
+            self.subscribe()
         } catch {
-            self.state.contactChanged(to: .ended)
-            self.listenLater()
+            self.state.connectionChanged(to: .ended)
+            self.scheduleReconnect()
         }
     }
 
-    private func received(_ name: String, _ data: JSONValue) {
-        guard self.state.received(name, data) else { return }
+    private func handleEvent(_ name: String, _ data: JSONValue) {
+        guard self.state.handleEvent(name, data) else { return }
         guard name == "film" || name == "moment" else {
-            // That something was broken is seen at once.
+            // Show a new fault immediately.
             if name == "fault" { self.draw() }
             return
         }
         let now = self.loop.now
-        self.pause = name == "film" ? 0 : now - self.heardAt
-        self.heardAt = now
-        self.state.contactChanged(to: .live)
+        self.sampleInterval = name == "film" ? 0 : now - self.lastSampleAt
+        self.lastSampleAt = now
+        self.state.connectionChanged(to: .live)
     }
 
     // MARK: Keys
 
     private func readKeys() {
-        guard let keys = self.terminal.keys() else { return self.leave() }
+        guard let keys = self.terminal.readKeys() else { return self.quit() }
         for key in keys {
-            switch self.state.pressed(key) {
-            case .leave: return self.leave()
-            case .redraw: self.terminal.forget()
-            case .ask(let method, let target, let body, let deed):
-                self.ask(method, target, body, deed)
+            switch self.state.handleKey(key) {
+            case .quit: return self.quit()
+            case .redraw: self.terminal.invalidate()
+            case .request(let method, let target, let body, let action):
+                self.sendRequest(method: method, target: target, body: body, action: action)
             case nil: break
             }
         }
         self.draw()
     }
 
-    private func ask(_ method: String, _ target: String, _ body: JSONValue, _ deed: Int) {
+    private func sendRequest(method: String, target: String, body: JSONValue, action: Int) {
         let request = HTTPClient.Request(
             method,
             target,
             port: self.cluster.controlPort,
             body: body,
-            timeoutMilliseconds: Self.patienceMilliseconds
+            timeoutMilliseconds: Self.timeoutMilliseconds
         )
         MainLoop.start {
             switch await self.http.send(request) {
-            case .success(let answer):
-                self.state.answered(deed, answer.status, answer.json ?? .null)
-            case .failure(let failure): self.state.failed(deed, failure.description)
+            case .success(let response):
+                self.state.handleResponse(to: action, status: response.status, body: response.json ?? .null)
+            case .failure(let failure): self.state.handleFailure(of: action, reason: failure.description)
             }
             self.draw()
         }

@@ -1,7 +1,7 @@
 import DynamoAPI
 public import Primitives
 
-/// What a table's record has of archives and loads.
+/// The archive and load state of a table.
 extension TableRecord {
     /// Whether it is archived or loaded, which nodes before format 14 cannot read.
     public var usesBackups: Bool { self.options.archive != nil || self.options.load != nil }
@@ -9,7 +9,8 @@ extension TableRecord {
     /// Whether items may be loaded into it now.
     public var isBeingLoaded: Bool { self.options.load?.isFilled == false }
 
-    /// Whether it is being deleted in a region, and the vault is to have its last change first.
+    /// Whether the table's deletion in `region` must wait until its last change is in the backup
+    /// store.
     public func awaitsArchive(in region: RegionID) -> Bool {
         guard self.options.archive?.isContinuous == true else { return false }
         return self.status == .deleting || self.global?.status(of: region) == .deleting
@@ -32,7 +33,7 @@ extension TableOptions {
             writer.optional(load.restore) { writer, restore in
                 writer.optional(restore.backup) { $0.string($1) }
                 writer.optional(restore.table) { $0.string($1) }
-                writer.u64(restore.moment.nanoseconds)
+                writer.u64(restore.restoreTime.nanoseconds)
             }
             writer.bool(load.isFilled)
         }
@@ -48,7 +49,7 @@ extension TableOptions {
             load.restore = RestoreSummary(
                 backup: try reader.bool() ? try reader.string() : nil,
                 table: try reader.bool() ? try reader.string() : nil,
-                moment: try reader.time()
+                restoreTime: try reader.time()
             )
         }
         load.isFilled = try reader.bool()

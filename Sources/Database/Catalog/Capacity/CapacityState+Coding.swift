@@ -20,8 +20,8 @@ extension CapacityState {
         for _ in 0..<(try reader.count()) {
             self.overrides.append(try ReadOverride(decoding: &reader))
         }
-        self.former = try reader.bool() ? try CapacityInForce(decoding: &reader) : nil
-        self.insights = try reader.bool() ? try Insights(decoding: &reader) : nil
+        self.former = try reader.bool() ? try EffectiveCapacity(decoding: &reader) : nil
+        self.insights = try reader.bool() ? try ContributorInsightsState(decoding: &reader) : nil
         for _ in 0..<(try reader.count()) {
             self.scaling.append(try ScalingSettings(decoding: &reader))
         }
@@ -44,7 +44,7 @@ extension ReadOverride {
     }
 }
 
-extension CapacityInForce {
+extension EffectiveCapacity {
     fileprivate func encode(into writer: inout ByteWriter) {
         writer.u8(self.mode.rawValue)
         self.provisioned.encode(into: &writer)
@@ -54,7 +54,7 @@ extension CapacityInForce {
 
     fileprivate init(decoding reader: inout ByteReader) throws(DecodingError) {
         self.init(
-            mode: try reader.choice(),
+            mode: try reader.enumCase(),
             provisioned: try ProvisionedThroughput(decoding: &reader),
             maxima: try OnDemandThroughput(decoding: &reader),
             warm: try WarmThroughput(decoding: &reader)
@@ -62,7 +62,7 @@ extension CapacityInForce {
     }
 }
 
-extension Insights {
+extension ContributorInsightsState {
     fileprivate func encode(into writer: inout ByteWriter) {
         writer.u8(self.mode.rawValue)
         writer.optional(self.enabledAt) { $0.u64($1.nanoseconds) }
@@ -71,7 +71,7 @@ extension Insights {
 
     fileprivate init(decoding reader: inout ByteReader) throws(DecodingError) {
         self.init(
-            mode: try reader.choice(),
+            mode: try reader.enumCase(),
             enabledAt: try reader.optionalTime(),
             changedAt: try reader.time()
         )
@@ -81,7 +81,7 @@ extension Insights {
 extension ScalingSettings {
     fileprivate func encode(into writer: inout ByteWriter) {
         writer.string(self.region)
-        writer.bool(self.isOfWrites)
+        writer.bool(self.isWrite)
         writer.string(self.policy)
         for number in [self.unitsMin, self.unitsMax, self.targetHundredths] {
             writer.varint(number)
@@ -94,7 +94,7 @@ extension ScalingSettings {
     fileprivate init(decoding reader: inout ByteReader) throws(DecodingError) {
         self.init(
             region: try reader.string(),
-            isOfWrites: try reader.bool(),
+            isWrite: try reader.bool(),
             policy: try reader.string()
         )
         self.unitsMin = try reader.varint()

@@ -4,14 +4,14 @@ public import Primitives
 
 /// The capacities of a table and of its global indexes.
 extension TableRecord {
-    /// What the table, or the global index of this id, may take now in the record's own region.
-    public func capacity(of id: TableID, in region: RegionID) -> CapacityInForce? {
-        self.holder(id).map { self[$0].inForce(self.settings.billingMode, in: region) }
+    /// Returns the effective capacity of the table or global index `id` in the record's own region.
+    public func capacity(of id: TableID, in region: RegionID) -> EffectiveCapacity? {
+        self.capacityOwner(id).map { self[$0].effectiveCapacity(self.settings.billingMode, in: region) }
     }
 
     /// The names of the rules of Contributor Insights; none while those are off.
     public func insightRules(of id: TableID) -> [String] {
-        guard let holder = self.holder(id), let insights = self[holder].state.insights,
+        guard let holder = self.capacityOwner(id), let insights = self[holder].state.insights,
             let enabledAt = insights.enabledAt
         else { return [] }
         let index = self.index(holder)
@@ -27,45 +27,45 @@ extension TableRecord {
         }
     }
 
-    /// What has a capacity: the table, or the global index at a position.
+    /// The table, or the global index at a position, as the owner of a capacity.
     ///
-    /// A vector index is metered in bytes and has none.
-    enum Holder: Equatable {
+    /// A vector index is metered in bytes and has no capacity.
+    enum CapacityOwner: Equatable {
         case table
         case index(Int)
     }
 
-    var holders: [Holder] {
+    var capacityOwners: [CapacityOwner] {
         let indexes = self.options.globals
         return [.table] + indexes.indices.filter { !indexes[$0].isVector }.map { .index($0) }
     }
 
-    private func holder(_ id: TableID) -> Holder? {
+    private func capacityOwner(_ id: TableID) -> CapacityOwner? {
         guard id != self.id else { return .table }
         return self.options.globals.firstIndex { $0.id == id && !$0.isVector }.map { .index($0) }
     }
 
-    /// Of the index of this name, and without one the table.
-    func holder(named index: String?) -> Holder? {
+    /// Returns the named index, or the table if `index` is nil.
+    func capacityOwner(named index: String?) -> CapacityOwner? {
         guard let index else { return .table }
         return self.options.globals.firstIndex { $0.name == index && !$0.isVector }.map {
             .index($0)
         }
     }
 
-    func index(_ holder: Holder) -> IndexRecord? {
-        if case .index(let place) = holder { self.options.globals[place] } else { nil }
+    func index(_ holder: CapacityOwner) -> IndexRecord? {
+        if case .index(let position) = holder { self.options.globals[position] } else { nil }
     }
 
-    func id(of holder: Holder) -> TableID { self.index(holder)?.id ?? self.id }
+    func id(of holder: CapacityOwner) -> TableID { self.index(holder)?.id ?? self.id }
 
-    subscript(holder: Holder) -> Provision {
+    subscript(holder: CapacityOwner) -> CapacitySettings {
         get {
             let index = self.index(holder)
             var state = index?.capacity ?? self.options.capacity
             // A table's dates are stored where format 10 has them.
             if index == nil { state.dates = self.options.throughputDates }
-            return Provision(
+            return CapacitySettings(
                 throughput: index?.throughput ?? self.settings.throughput,
                 onDemand: index == nil ? self.options.onDemand : index?.onDemand,
                 warm: index == nil ? self.options.warm : index?.warm,
@@ -81,37 +81,38 @@ extension TableRecord {
                 self.options.throughputDates = newValue.state.dates
                 self.options.capacity = newValue.state
                 self.options.capacity.dates = ThroughputDates()
-            case .index(let place):
-                self.options.globals[place].throughput = newValue.throughput
-                self.options.globals[place].onDemand = newValue.onDemand
-                self.options.globals[place].warm = newValue.warm
-                self.options.globals[place].capacity = newValue.state
+            case .index(let position):
+                self.options.globals[position].throughput = newValue.throughput
+                self.options.globals[position].onDemand = newValue.onDemand
+                self.options.globals[position].warm = newValue.warm
+                self.options.globals[position].capacity = newValue.state
             }
         }
     }
 
-    /// What Application Auto Scaling has told of the table and its indexes.
-    var autoScaling: [AutoScalingNote] {
+    /// The settings that Application Auto Scaling reported for the table and its indexes.
+    var autoScaling: [AutoScalingSummary] {
         get {
-            self.holders.flatMap { holder in
+            self.capacityOwners.flatMap { holder in
                 self[holder].state.scaling.map {
-                    AutoScalingNote(index: self.index(holder)?.name, $0)
+                    AutoScalingSummary(index: self.index(holder)?.name, $0)
                 }
             }
         }
         set {
-            for holder in self.holders {
+            for holder in self.capacityOwners {
                 let index = self.index(holder)?.name
                 self[holder].state.scaling = newValue.filter { $0.index == index }.map(\.settings)
             }
         }
     }
 
-    /// What the table and its indexes had before a change serves until that is through.
-    mutating func keepServing(as old: TableRecord, in region: RegionID) {
-        for holder in self.holders where self[holder].state.former == nil {
+    /// Keeps the previous capacity of the table and its indexes in effect until the change
+    /// completes.
+    mutating func retainCapacity(of old: TableRecord, in region: RegionID) {
+        for holder in self.capacityOwners where self[holder].state.former == nil {
             guard let before = old.capacity(of: self.id(of: holder), in: region) else { continue }
-            var wanted = self[holder].wanted(self.settings.billingMode, in: region)
+            var wanted = self[holder].desiredCapacity(self.settings.billingMode, in: region)
             wanted.maxima = before.maxima
             if wanted != before { self[holder].state.former = before }
         }

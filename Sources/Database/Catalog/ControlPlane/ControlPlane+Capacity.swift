@@ -2,51 +2,50 @@ import DynamoAPI
 import Placement
 import Primitives
 
-/// Changes of capacity that have passed the checks of a request, and how often and how far they
-/// may go.
+/// Applies validated capacity changes and limits their frequency and size.
 ///
-/// The limits hold only where capacity runs out: elsewhere nobody is to be refused by surprise.
+/// The limits apply only where capacity is enforced, to avoid surprising rejections elsewhere.
 extension ControlPlane {
-    /// What a table or index has in this region once all changes are through.
-    func wanted(_ holder: TableRecord.Holder, of table: TableRecord) -> CapacityInForce {
-        table[holder].wanted(table.settings.billingMode, in: self.catalog.region)
+    /// Returns the capacity of a table or index in this region after pending changes complete.
+    func desiredCapacity(_ holder: TableRecord.CapacityOwner, of table: TableRecord) -> EffectiveCapacity {
+        table[holder].desiredCapacity(table.settings.billingMode, in: self.catalog.region)
     }
 
-    /// Gives the table and its indexes what an update asks for; `next` has its mode by now.
+    /// Applies the requested capacity to `next`, whose billing mode is already updated.
     func changeCapacity(
         of next: inout TableRecord,
         from table: TableRecord,
         by request: UpdateTableRequest
     ) throws(ServiceError) {
         let mode = next.settings.billingMode
-        for holder in table.holders {
+        for holder in table.capacityOwners {
             let index = table.index(holder)?.name
-            let (asked, before) = (request.change(of: index), self.wanted(holder, of: table))
+            let (asked, before) = (request.capacityChange(of: index), self.desiredCapacity(holder, of: table))
             var provision = table[holder]
-            provision.take(asked, mode, after: before)
+            provision.apply(asked, mode: mode, after: before)
             if let warm = asked.warm {
                 let place = index.map { "index \($0)" } ?? "table"
                 provision.warm = try before.warm.raised(to: warm, of: place)
             }
-            provision.keepWarm(before.warm, mode, in: self.catalog.region)
-            try provision.state.dates.note(
+            provision.preserveWarmThroughput(before.warm, mode, in: self.catalog.region)
+            try provision.state.dates.recordChange(
                 from: before.provisioned,
-                to: provision.wanted(mode, in: self.catalog.region).provisioned,
+                to: provision.desiredCapacity(mode, in: self.catalog.region).provisioned,
                 at: self.wall,
                 isLimited: self.limitsChanges
             )
             next[holder] = provision
         }
         if mode == .payPerRequest, table.settings.billingMode == .provisioned {
-            try self.noteSwitch(&next.options.capacity.switches)
+            try self.recordBillingSwitch(&next.options.capacity.switches)
         }
     }
 
     private static let switchesMax = 4
 
-    /// A table goes on demand four times in any 24 hours.
-    private func noteSwitch(_ switches: inout [WallTime]) throws(ServiceError) {
-        let period = self.rounds.time.span(of: .billingChanges)
+    /// Records a switch to on-demand billing, which is allowed four times in 24 hours.
+    private func recordBillingSwitch(_ switches: inout [WallTime]) throws(ServiceError) {
+        let period = self.reconciler.time.span(of: .billingChanges)
         switches.removeAll { $0.nanoseconds + period <= self.wall.nanoseconds }
         if self.limitsChanges, switches.count >= Self.switchesMax {
             let next = WallTime(nanoseconds: switches[0].nanoseconds + period)
@@ -54,16 +53,16 @@ extension ControlPlane {
                 .limitExceeded,
                 "Subscriber limit exceeded: Update to PayPerRequest mode are limited to "
                     + "\(Self.switchesMax) times in 1 day(s). Last update at "
-                    + "\(Self.text(switches[switches.count - 1])). Next update can be made at "
-                    + Self.text(next)
+                    + "\(Self.formatDate(switches[switches.count - 1])). Next update can be made at "
+                    + Self.formatDate(next)
             )
         }
         switches = (switches + [self.wall]).suffix(Self.switchesMax)
     }
 
     /// `Sat Feb 23 03:07:45 UTC 2019`.
-    private static func text(_ time: WallTime) -> String {
-        let words = Timestamp.http(time).split(separator: " ")
+    private static func formatDate(_ time: WallTime) -> String {
+        let words = TimestampFormat.http(time).split(separator: " ")
         return "\(words[0].prefix(3)) \(words[2]) \(words[1]) \(words[4]) UTC \(words[3])"
     }
 }

@@ -3,7 +3,7 @@ public import DynamoAPI
 import Placement
 import Primitives
 
-/// What `DescribeTable` shows, but for the numbers of items, which the partitions know.
+/// Builds the `DescribeTable` response, except for item counts, which come from the partitions.
 extension ControlPlane {
     public func description(of table: TableRecord) -> TableDescription {
         var description = TableDescription(
@@ -39,13 +39,13 @@ extension ControlPlane {
         description.classChangedAt = table.classChanges(in: self.catalog.region).last
         description.settingsReplication =
             table.isGlobal ? .enabledWithOverrides : options.settingsReplication
-        // What is being made shows only what was asked for.
+        // A table being created shows only the requested warm throughput.
         let isBeingMade = table.status == .creating
         description.warm = isBeingMade ? options.warm : capacity.warm
         description.isWarming = capacity.isWarming
         description.locals = options.locals.map { IndexDescription($0) }
-        description.globals = options.globals.enumerated().map { place, index in
-            let capacity = self.capacity(of: table, .index(place))
+        description.globals = options.globals.enumerated().map { position, index in
+            let capacity = self.capacity(of: table, .index(position))
             var shown = IndexDescription(index.definition)
             shown.status = index.status == .active && capacity.isChanging ? .updating : index.status
             if capacity.isChanging { isChanging = true }
@@ -55,7 +55,7 @@ extension ControlPlane {
             shown.warm = isBeingMade || index.status == .creating ? index.warm : capacity.warm
             shown.isWarming = capacity.isWarming
             if index.status == .creating, index.isAdded {
-                shown.isBackfilling = self.rounds.isAllocated(index, self.catalog)
+                shown.isBackfilling = self.reconciler.isAllocated(index, self.catalog)
             }
             return shown
         }
@@ -64,7 +64,7 @@ extension ControlPlane {
         // Until its partitions are there an index keeps other changes out.
         let isAllocating = options.globals.contains { index in
             index.isAdded && index.status == .creating
-                && !self.rounds.isAllocated(index, self.catalog)
+                && !self.reconciler.isAllocated(index, self.catalog)
                 || index.status == .deleting
         }
         if isAllocating || isChanging, description.status == .active {
@@ -72,7 +72,7 @@ extension ControlPlane {
         }
     }
 
-    private struct ShownCapacity {
+    private struct DescribedCapacity {
         var throughput: ProvisionedThroughput
         var dates: ThroughputDates
         var onDemand: OnDemandThroughput?
@@ -82,16 +82,16 @@ extension ControlPlane {
         var isChanging: Bool
     }
 
-    /// Bounds as they are asked for in this region; warm throughput as it is.
+    /// Returns the requested on-demand limits and the effective warm throughput in this region.
     ///
-    /// While a table is updated the service shows its old units, unless the mode changes: findings
-    /// 60 and 452 of ack-api-quirks.
-    private func capacity(of table: TableRecord, _ holder: TableRecord.Holder) -> ShownCapacity {
-        let wanted = self.wanted(holder, of: table)
+    /// During an update DynamoDB shows the old units, unless the mode changes: findings 60 and 452
+    /// of ack-api-quirks.
+    private func capacity(of table: TableRecord, _ holder: TableRecord.CapacityOwner) -> DescribedCapacity {
+        let wanted = self.desiredCapacity(holder, of: table)
         let serving = table[holder].state.former ?? wanted
         var dates = table[holder].state.dates
         dates.decreases = dates.decreases(on: self.wall)
-        return ShownCapacity(
+        return DescribedCapacity(
             throughput: serving.mode == wanted.mode ? serving.provisioned : wanted.provisioned,
             dates: dates,
             onDemand: wanted.maxima == OnDemandThroughput() ? nil : wanted.maxima,

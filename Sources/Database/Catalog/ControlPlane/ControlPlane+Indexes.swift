@@ -2,9 +2,9 @@ import DataModel
 import DynamoAPI
 import Primitives
 
-/// What UpdateTable does to a table's indexes and other options.
+/// Applies UpdateTable to a table's indexes and other options.
 extension ControlPlane {
-    /// Changes what an UpdateTable changes beside the settings, which `next` has by now.
+    /// Applies the requested options to `next`, whose settings are already updated.
     func changeOptions(
         of next: inout TableRecord,
         from table: TableRecord,
@@ -32,8 +32,8 @@ extension ControlPlane {
         if request.stream != nil { next.options.isStreamOpening = next.settings.stream != nil }
         let isSwitched = next.settings.billingMode != table.settings.billingMode
         // Warm throughput has a status of its own.
-        let isQuiet = request.isOfProtectionAlone || request.warm != nil
-        if isSwitched || self.rounds.delay > 0 && !isQuiet && next != table {
+        let isQuiet = request.changesOnlyProtection || request.warm != nil
+        if isSwitched || self.reconciler.delay > 0 && !isQuiet && next != table {
             next.status = .updating
         }
     }
@@ -55,7 +55,7 @@ extension ControlPlane {
             switch update {
             case .create(var index):
                 online += 1
-                try self.check(index, of: table, mode, online)
+                try self.checkNewIndex(index, of: table, mode: mode, onlineChanges: online)
                 index.isAdded = true
                 next.options.globals.append(index)
             case .createVector(let request):
@@ -64,30 +64,30 @@ extension ControlPlane {
                     defining: table.keyAttributes
                 )
                 var index = IndexRecord(definition: definition)
-                try self.check(index, of: table, mode, online + 1)
+                try self.checkNewIndex(index, of: table, mode: mode, onlineChanges: online + 1)
                 index.isAdded = true
                 next.options.globals.append(index)
                 try next.wantedIndexes.checkProjections()
             case .delete(let name), .deleteVector(let name):
                 online += 1
                 let isVector = update == .deleteVector(name)
-                let place = next.options.globals.firstIndex {
+                let position = next.options.globals.firstIndex {
                     $0.name == name && $0.isVector == isVector
                 }
-                guard let place else {
+                guard let position else {
                     throw isVector
                         ? .indexNotFound(name, table.name)
                         : Self.unknownIndex(name, of: table, "delete")
                 }
-                let isCreating = next.options.globals[place].status == .creating
+                let isCreating = next.options.globals[position].status == .creating
                 guard online == 1 || online == 2 && isCreating else { throw .onlineIndexes }
-                next.options.globals[place].status = .deleting
+                next.options.globals[position].status = .deleting
             case .update(let name, let throughput, let onDemand, let warm):
                 guard let index = table.options.global(named: name), !index.isVector else {
                     throw Self.unknownIndex(name, of: table, "update")
                 }
                 let asked = CapacityChange(throughput: throughput, onDemand: onDemand, warm: warm)
-                try self.check(index, in: table, mode, asked)
+                try self.checkThroughput(of: index, in: table, mode: mode, change: asked)
             }
         }
     }
@@ -102,11 +102,11 @@ extension ControlPlane {
             : .validation("Cannot \(verb) an index that is not a GlobalSecondaryIndex: \(name)")
     }
 
-    private func check(
+    private func checkNewIndex(
         _ index: IndexRecord,
         of table: TableRecord,
-        _ mode: BillingMode,
-        _ online: Int
+        mode: BillingMode,
+        onlineChanges online: Int
     ) throws(ServiceError) {
         let options = table.options
         guard options.global(named: index.name) == nil, options.local(named: index.name) == nil

@@ -3,17 +3,17 @@ public import Primitives
 
 /// Kinesis data streams as destinations of a table's changes.
 extension ControlPlane {
-    /// Of those that were switched off before the latest; every change of a table carries them all.
+    /// The number of disabled destinations to keep; every table change carries all of them.
     private static let formerDestinationsMax = 19
 
-    /// Changes a table's destination, and says how it stands then.
-    func change(
-        _ table: inout TableRecord,
+    /// Changes a table's Kinesis destination and returns its new status.
+    func changeKinesisDestination(
+        of table: inout TableRecord,
         _ change: KinesisChange,
-        _ stream: String
+        stream: String
     ) throws(ServiceError) -> OperationResponse {
-        let place = table.options.kinesis.firstIndex { $0.stream == stream }
-        let known = place.map { table.options.kinesis[$0] }
+        let index = table.options.kinesis.firstIndex { $0.stream == stream }
+        let known = index.map { table.options.kinesis[$0] }
         switch change {
         case .enable(let precision):
             guard table.options.kinesis.allSatisfy({ !$0.isOn }) else {
@@ -35,7 +35,7 @@ extension ControlPlane {
             let destination = KinesisDestination(
                 stream,
                 precision ?? .millisecond,
-                number: self.nextReader(of: table),
+                number: self.nextReaderNumber(of: table),
                 enabledAt: self.wall
             )
             table.options.kinesis.removeAll { $0.stream == stream }
@@ -43,7 +43,7 @@ extension ControlPlane {
             table.options.kinesis.append(destination)
             return .kinesisChanged(destination, table: table.name, .enabling, destination.precision)
         case .update(let precision):
-            guard let place, var destination = known, destination.isOn, let precision,
+            guard let index, var destination = known, destination.isOn, let precision,
                 precision != destination.precision
             else {
                 throw .validation(
@@ -52,35 +52,35 @@ extension ControlPlane {
                 )
             }
             destination.precision = precision
-            table.options.kinesis[place] = destination
+            table.options.kinesis[index] = destination
             return .kinesisChanged(destination, table: table.name, .updating, precision)
         case .disable(let precision):
-            guard let place, let destination = known, destination.isOn else {
+            guard let index, let destination = known, destination.isOn else {
                 throw .validation(
-                    // The service's own slip.
+                    // DynamoDB's message also has "enable" here.
                     "Table is not in a valid state to enable Kinesis Streaming Destination: "
                         + "KinesisStreamingDestination must be ACTIVE to perform DISABLE operation."
                 )
             }
-            table.options.kinesis[place].status = .disabled
+            table.options.kinesis[index].status = .disabled
             return .kinesisChanged(destination, table: table.name, .disabling, precision)
         }
     }
 
-    /// Readers of a table's streams are told apart by numbers that rise.
-    func nextReader(of table: TableRecord) -> UInt64 {
+    /// Returns an increasing number that identifies a new stream reader.
+    func nextReaderNumber(of table: TableRecord) -> UInt64 {
         let last = table.streamReaders.map(\.number).max() ?? 0
         return max(self.catalog.version, last + 1)
     }
 }
 
 extension TableRecord {
-    /// All that keep a place in the table's streams here.
+    /// The consumers that keep a checkpoint in the table's streams in this region.
     public var streamReaders: [Trigger] {
         self.options.triggers + self.options.kinesis.filter(\.isOn).map(\.reader)
     }
 
-    /// Asked of thousands of tables, ten times a second.
+    /// A cheap check, called for thousands of tables ten times a second.
     public var hasStreamReaders: Bool {
         !self.options.triggers.isEmpty || !self.options.kinesis.isEmpty
     }
@@ -90,7 +90,7 @@ extension TableRecord {
         self.options.kinesis.first { $0.status == .enabling }
     }
 
-    /// Since when anything outside needs to know what items were, also where no stream shows it.
+    /// The time from which Kinesis needs old item images, even if no stream is enabled.
     public var exportsSince: WallTime? {
         self.options.kinesis.first { $0.isOn }?.enabledAt
     }

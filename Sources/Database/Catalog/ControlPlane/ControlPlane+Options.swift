@@ -2,11 +2,11 @@ import DataModel
 import DynamoAPI
 import Primitives
 
-/// Operations on tags, policies, times to live and insights, decided as all others on tables.
+/// Decides operations on tags, policies, time to live and insights.
 extension ControlPlane {
     func decide(_ operation: TableOptionOperation) throws(ServiceError) -> Decision {
         switch operation {
-        case .listInsights(let request): return .answer(try self.insights(request))
+        case .listInsights(let request): return .respond(try self.listInsights(request))
         case .getPolicy(let resource): return try self.getPolicy(of: resource)
         case .putPolicy(let resource, let text, let expected):
             return try self.setPolicy(of: resource, to: text, expecting: expected)
@@ -17,21 +17,21 @@ extension ControlPlane {
         let table = try self.table(of: operation)
         switch operation {
         case .listTags(let resource, let after):
-            return .answer(Self.page(of: table.options[keyPath: resource.tags], after: after))
+            return .respond(Self.tagPage(of: table.options[keyPath: resource.tags], after: after))
         case .describeTimeToLive:
-            return .answer(.timeToLive(table.options.timeToLive))
+            return .respond(.timeToLive(table.options.timeToLive))
         case .describeInsights(_, let index):
-            return .answer(
-                .insights(self.insights(of: table, table.holder(named: index) ?? .table))
+            return .respond(
+                .insights(self.insights(of: table, table.capacityOwner(named: index) ?? .table))
             )
         case .describeAutoScaling:
-            return .answer(.autoScaling(self.description(of: table), table.autoScaling))
+            return .respond(.autoScaling(self.description(of: table), table.autoScaling))
         case .describeKinesis:
-            return .answer(.kinesisDestinations(table.options.kinesis, table: table.name))
+            return .respond(.kinesisDestinations(table.options.kinesis, table: table.name))
         default:
             var next = table
-            let answer = try self.change(&next, operation)
-            return self.change(table, to: next, answer: answer)
+            let response = try self.applyOption(to: &next, operation)
+            return self.proposeChange(table, to: next, response: response)
         }
     }
 
@@ -40,7 +40,7 @@ extension ControlPlane {
         case .tag(let resource, _), .untag(let resource, _), .listTags(let resource, _):
             return try self.taggedTable(resource)
         case .updateTimeToLive(let name, _, _), .changeKinesis(_, let name, _),
-            .describeKinesis(let name), .noteAutoScaling(let name, _):
+            .describeKinesis(let name), .setAutoScaling(let name, _):
             return try self.table(named: name)
         case .listInsights, .putPolicy, .getPolicy, .deletePolicy:
             preconditionFailure("decided without looking up a table")
@@ -75,18 +75,18 @@ extension ControlPlane {
     private func table(named name: String, with index: String?) throws(ServiceError) -> TableRecord
     {
         let table = try self.table(named: name)
-        if let index, table.holder(named: index) == nil {
+        if let index, table.capacityOwner(named: index) == nil {
             throw ServiceError(.resourceNotFound, "Index: \(index) not found for table: \(name)")
         }
         return table
     }
 
     /// Whether an ARN names something of this region.
-    func isLocal(_ resource: ResourceName) -> Bool {
+    func isLocal(_ resource: DynamoResourceARN) -> Bool {
         resource.region == self.regionName && resource.partition == "aws"
     }
 
-    private func taggedTable(_ resource: ResourceName) throws(ServiceError) -> TableRecord {
+    private func taggedTable(_ resource: DynamoResourceARN) throws(ServiceError) -> TableRecord {
         guard resource.account == OwnAccount.id else { throw .otherAccount }
         guard self.isLocal(resource) else {
             throw .validation(
@@ -95,7 +95,7 @@ extension ControlPlane {
         }
         // Its present stream has tags of its own.
         guard let table = self.catalog.table(named: resource.table),
-            resource.rest == nil || table.hasStream(resource)
+            resource.subresource == nil || table.hasStream(resource)
         else {
             throw ServiceError(
                 .resourceNotFound,
@@ -105,15 +105,15 @@ extension ControlPlane {
         return table
     }
 
-    private static func page(of tags: [Tag], after: String?) -> OperationResponse {
+    private static func tagPage(of tags: [Tag], after: String?) -> OperationResponse {
         let rest = after.map { key in Array(tags.drop { $0.key != key }.dropFirst()) } ?? tags
         let page = Array(rest.prefix(TableLimits.tagsMax))
         let next = page.count < rest.count ? page.last?.key : nil
         return .tags(page, next: next)
     }
 
-    /// Changes a table as a write of options wants it; returns the answer.
-    private func change(_ table: inout TableRecord, _ operation: TableOptionOperation)
+    /// Applies an option change to a table and returns the response.
+    private func applyOption(to table: inout TableRecord, _ operation: TableOptionOperation)
         throws(ServiceError) -> OperationResponse
     {
         let status = self.description(of: table).status
@@ -137,15 +137,15 @@ extension ControlPlane {
             table.options[keyPath: resource.tags].removeAll { keys.contains($0.key) }
             return .done
         case .updateTimeToLive(_, let attribute, let isEnabled):
-            table.options.timeToLive = try self.timeToLive(attribute, isEnabled, table)
+            table.options.timeToLive = try self.updatedTimeToLive(attribute: attribute, isEnabled: isEnabled, of: table)
             table.options.timeToLiveChangedAt = self.wall
             return .timeToLiveChanged(attribute: attribute, isEnabled: isEnabled)
         case .changeKinesis(let change, _, let stream):
-            return try self.change(&table, change, stream)
+            return try self.changeKinesisDestination(of: &table, change, stream: stream)
         case .updateInsights(_, let index, let mode):
-            let holder = table.holder(named: index) ?? .table
+            let holder = table.capacityOwner(named: index) ?? .table
             return try self.changeInsights(of: &table, holder, to: mode)
-        case .noteAutoScaling(_, let notes):
+        case .setAutoScaling(_, let notes):
             table.autoScaling = notes
             return .done
         case .putPolicy, .deletePolicy: preconditionFailure("decided by setPolicy")
@@ -155,21 +155,21 @@ extension ControlPlane {
         }
     }
 
-    private func timeToLive(
-        _ attribute: [UInt8],
-        _ isEnabled: Bool,
-        _ table: TableRecord
+    private func updatedTimeToLive(
+        attribute: [UInt8],
+        isEnabled: Bool,
+        of table: TableRecord
     ) throws(ServiceError) -> TimeToLive {
         guard !table.isStrong else { throw .strongTimeToLive }
         let present = table.options.timeToLive
         let since = table.options.timeToLiveChangedAt.map {
             self.wall.nanoseconds &- $0.nanoseconds
         }
-        let isRecent = since.map { $0 < self.rounds.time.span(of: .timeToLiveChanges) } ?? false
+        let isRecent = since.map { $0 < self.reconciler.time.span(of: .timeToLiveChanges) } ?? false
         let isOff = present == nil || present?.status == .disabled
         let isSwitched = isEnabled == isOff
-        let isUnderWay = present?.status == .enabling || present?.status == .disabling
-        guard !isUnderWay, !isRecent || !isSwitched else {
+        let isInFlight = present?.status == .enabling || present?.status == .disabling
+        guard !isInFlight, !isRecent || !isSwitched else {
             throw .validation(
                 "Time to live has been modified multiple times within a fixed interval"
             )
@@ -187,26 +187,26 @@ extension ControlPlane {
         case .enabled, .disabled, .enabling, .disabling, nil: break
         }
         guard isEnabled else { return TimeToLive(attribute: attribute, status: .disabling) }
-        // The service shows ENABLED to the very next request, and programs count on that.
+        // DynamoDB shows ENABLED to the very next request, and clients rely on that.
         return TimeToLive(
             attribute: attribute,
-            status: self.rounds.delay > 0 ? .enabling : .enabled
+            status: self.reconciler.delay > 0 ? .enabling : .enabled
         )
     }
 }
 
-extension ResourceName {
+extension DynamoResourceARN {
     /// Where the tags of a table, or of its stream, are kept.
     fileprivate var tags: WritableKeyPath<TableOptions, [Tag]> {
-        self.rest == nil ? \.tags : \.streamTags
+        self.subresource == nil ? \.tags : \.streamTags
     }
 }
 
 extension TableRecord {
     /// Whether an ARN names the stream that is switched on.
-    fileprivate func hasStream(_ name: ResourceName) -> Bool {
+    fileprivate func hasStream(_ name: DynamoResourceARN) -> Bool {
         guard let stream = self.settings.stream else { return false }
-        return name.streamLabel == Timestamp.label(stream.enabledAt)
+        return name.streamLabel == TimestampFormat.label(stream.enabledAt)
     }
 
     public func arn(in region: String) -> String {

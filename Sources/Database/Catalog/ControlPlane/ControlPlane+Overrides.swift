@@ -20,14 +20,14 @@ extension ControlPlane {
                 try self.changeClass(of: &table, in: region, to: tableClass)
             }
             for reads in settings.reads {
-                if let holder = table.holder(named: reads.index) {
-                    try self.changeReads(of: &table, holder, in: region, to: reads)
+                if let holder = table.capacityOwner(named: reads.index) {
+                    try self.changeReadCapacity(of: &table, holder, in: region, to: reads)
                 } else if !isNew {
                     // DynamoDB accepts an unknown index only when it creates a replica.
                     throw .indexNotFound(reads.index ?? "", table.name)
                 }
             }
-            if !isNew, self.rounds.delay > 0 { table.status = .updating }
+            if !isNew, self.reconciler.delay > 0 { table.status = .updating }
         }
     }
 
@@ -42,7 +42,7 @@ extension ControlPlane {
         let isShared = tableClass == nil && inherited == table.settings.tableClass ?? .standard
         table[classOverride: region] =
             isShared ? nil : ClassOverride(region: region, tableClass: tableClass ?? inherited)
-        for holder in table.holders {
+        for holder in table.capacityOwners {
             var override = table[holder][override: own]
             (override.region, override.dates) = (region, ThroughputDates())
             table[holder][override: region] = override
@@ -88,7 +88,7 @@ extension ControlPlane {
     private func countClassChange(_ changes: inout [WallTime], in region: RegionID)
         throws(ServiceError)
     {
-        let period = self.rounds.time.span(of: .classChanges)
+        let period = self.reconciler.time.span(of: .classChanges)
         changes.removeAll { $0.nanoseconds + period < self.wall.nanoseconds }
         guard changes.count < Self.classChangesMax else {
             let subject =
@@ -107,23 +107,23 @@ extension ControlPlane {
     // MARK: Read capacity
 
     /// Overrides a replica's read capacity; the table's own value removes the override.
-    private func changeReads(
+    private func changeReadCapacity(
         of table: inout TableRecord,
-        _ holder: TableRecord.Holder,
+        _ holder: TableRecord.CapacityOwner,
         in region: RegionID,
-        to reads: ReplicaReads
+        to reads: ReplicaReadCapacity
     ) throws(ServiceError) {
         let (mode, name) = (table.settings.billingMode, self.layout.name(of: region))
         guard reads.units == nil || mode == .provisioned else { throw .throughputOnDemand }
         guard reads.unitsMax == nil || mode == .payPerRequest else { throw .boundsProvisioned }
         var provision = table[holder]
-        let present = provision.wanted(mode, in: region)
+        let present = provision.desiredCapacity(mode, in: region)
         var override = provision[override: region]
         if let units = reads.units {
             var wanted = present.provisioned
             wanted.readUnits = units
             try AccountLimits().check(wanted, in: name, index: reads.index)
-            try override.dates.note(
+            try override.dates.recordChange(
                 from: present.provisioned,
                 to: wanted,
                 at: self.wall,
@@ -133,12 +133,12 @@ extension ControlPlane {
         }
         if let limit = reads.unitsMax {
             if self.limitsChanges {
-                try self.check(OnDemandThroughput(readUnitsMax: limit), of: reads.index, in: name)
+                try self.checkQuota(OnDemandThroughput(readUnitsMax: limit), of: reads.index, in: name)
             }
             override.unitsMax = limit == provision.onDemand?.readUnitsMax ?? -1 ? nil : limit
         }
         provision[override: region] = override
-        provision.keepWarm(present.warm, mode, in: region)
+        provision.preserveWarmThroughput(present.warm, mode, in: region)
         table[holder] = provision
     }
 
@@ -155,10 +155,10 @@ extension ControlPlane {
             replica.tableClass = table.tableClass(in: region)
             replica.classChangedAt = table.classChanges(in: region).last
         }
-        for holder in table.holders {
-            let here = self.wanted(holder, of: table)
-            let there = table[holder].wanted(table.settings.billingMode, in: region)
-            var reads = ReplicaReads(index: table.index(holder)?.name)
+        for holder in table.capacityOwners {
+            let here = self.desiredCapacity(holder, of: table)
+            let there = table[holder].desiredCapacity(table.settings.billingMode, in: region)
+            var reads = ReplicaReadCapacity(index: table.index(holder)?.name)
             if there.provisioned != here.provisioned { reads.units = there.provisioned.readUnits }
             if there.maxima != here.maxima { reads.unitsMax = there.maxima.readUnitsMax ?? -1 }
             if reads.units != nil || reads.unitsMax != nil { replica.reads.append(reads) }

@@ -3,24 +3,24 @@ import Primitives
 
 /// Decides operations on the resource policies of tables and streams.
 extension ControlPlane {
-    func getPolicy(of resource: ResourceName) throws(ServiceError) -> Decision {
+    func getPolicy(of resource: DynamoResourceARN) throws(ServiceError) -> Decision {
         let (table, stream) = try self.owner(ofPolicy: resource)
         guard let policy = table.options[policyOf: stream] else {
             throw .policyNotFound(resource.arn)
         }
-        return .answer(.policy(text: policy.text, revision: policy.revision))
+        return .respond(.policy(text: policy.text, revision: policy.revision))
     }
 
     /// Replaces a policy, or deletes it if `text` is nil.
-    func setPolicy(of resource: ResourceName, to text: String?, expecting expected: String?)
+    func setPolicy(of resource: DynamoResourceARN, to text: String?, expecting expected: String?)
         throws(ServiceError) -> Decision
     {
         let (table, stream) = try self.owner(ofPolicy: resource)
         let present = table.options[policyOf: stream]
         let name = resource.streamLabel.map { "stream \($0)" } ?? "table \(table.name)"
         guard text != nil || present != nil else {
-            try Self.check(expected, nil, of: name, "but \(name) has no associated policy.")
-            return .answer(.policy(revision: nil))
+            try Self.checkRevision(expected, against: nil, of: name, absence: "but \(name) has no associated policy.")
+            return .respond(.policy(revision: nil))
         }
         // The stream of a deleted table has no table status to wait for.
         if self.catalog.table(table.id) != nil {
@@ -30,7 +30,7 @@ extension ControlPlane {
             }
         }
         let absence = "but no policy is associated to target \(name)."
-        try Self.check(expected, present, of: name, absence)
+        try Self.checkRevision(expected, against: present, of: name, absence: absence)
         var next = table
         if text != present?.text {
             let revision = max(self.wall.nanoseconds / 1_000_000, (present?.revision ?? 0) + 1)
@@ -39,11 +39,11 @@ extension ControlPlane {
             }
         }
         let revision = (next.options[policyOf: stream] ?? present)?.revision
-        return self.change(table, to: next, answer: .policy(revision: revision))
+        return self.proposeChange(table, to: next, response: .policy(revision: revision))
     }
 
     /// Returns the table that stores a resource's policy, and when its stream was enabled.
-    private func owner(ofPolicy resource: ResourceName) throws(ServiceError)
+    private func owner(ofPolicy resource: DynamoResourceARN) throws(ServiceError)
         -> (TableRecord, stream: WallTime?)
     {
         guard resource.account == OwnAccount.id else {
@@ -55,9 +55,9 @@ extension ControlPlane {
         guard self.isLocal(resource) else {
             throw .invalid("Invalid resource Arn: \(resource.arn)")
         }
-        guard resource.rest != nil else { return (try self.table(named: resource.table), nil) }
-        let keptFor = self.rounds.streamsKeptFor
-        for table in self.catalog.streamedTables(named: resource.table) {
+        guard resource.subresource != nil else { return (try self.table(named: resource.table), nil) }
+        let keptFor = self.reconciler.streamsKeptFor
+        for table in self.catalog.liveOrSealedTables(named: resource.table) {
             if let stream = table.stream(resource, at: self.wall, keptFor: keptFor) {
                 return (table, stream.enabledAt)
             }
@@ -73,11 +73,11 @@ extension ControlPlane {
     /// Rejects a revision that is not the policy's; `NO_POLICY` expects that there is none.
     ///
     /// `absence` ends the message if a revision is expected and there is no policy.
-    private static func check(
+    private static func checkRevision(
         _ expected: String?,
-        _ policy: ResourcePolicy?,
+        against policy: ResourcePolicy?,
         of name: String,
-        _ absence: String
+        absence: String
     ) throws(ServiceError) {
         guard let expected, expected != policy.map({ String($0.revision) }) ?? "NO_POLICY" else {
             return

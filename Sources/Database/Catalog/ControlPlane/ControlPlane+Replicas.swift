@@ -18,10 +18,10 @@ extension ControlPlane {
         switch update {
         case .create:
             guard !isMember else { throw .replicaExists(table.name) }
-            try self.checkWritesScale(table)
-            global.add(region, sponsor: own, at: self.wall)
+            try self.checkWriteAutoScaling(table)
+            global.add(region, backfillSource: own, at: self.wall)
             table.global = global
-            // As on the service, where replication reads it.
+            // DynamoDB also enables the stream, because its replication reads it.
             table.settings.stream =
                 table.settings.stream ?? self.newStream(.newAndOldImages, of: table.name)
             return region
@@ -30,7 +30,7 @@ extension ControlPlane {
                 throw .replicaUnknown(update.region, of: table)
             }
             guard !replica.isProtected else { throw .protectedTable }
-            global.mark(region, .deleting)
+            global.setStatus(of: region, to: .deleting)
             table.global = global
         case .update:
             guard isMember else { throw .replicaUnknown(update.region, of: table) }
@@ -55,12 +55,12 @@ extension ControlPlane {
         return region
     }
 
-    /// Other regions' writes are written as well: the capacity for them has to come by itself.
-    func checkWritesScale(_ table: TableRecord) throws(ServiceError) {
+    /// Requires on-demand or auto-scaled write capacity, because replicated writes consume it too.
+    func checkWriteAutoScaling(_ table: TableRecord) throws(ServiceError) {
         guard table.settings.billingMode == .provisioned else { return }
-        for holder in table.holders where table.index(holder)?.status != .deleting {
+        for holder in table.capacityOwners where table.index(holder)?.status != .deleting {
             let scaling = table[holder].state.scaling
-            guard scaling.contains(where: { $0.isOfWrites && $0.region == self.regionName }) else {
+            guard scaling.contains(where: { $0.isWrite && $0.region == self.regionName }) else {
                 throw .validation(
                     "\(holder == .table ? "Table" : "GSI") write capacity should either be "
                         + "Pay-Per-Request or AutoScaled."

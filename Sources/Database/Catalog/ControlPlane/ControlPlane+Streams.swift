@@ -1,18 +1,18 @@
 public import DynamoAPI
 public import Primitives
 
-/// Which streams there are, and which one a request means.
+/// Lists streams and resolves stream ARNs.
 extension ControlPlane {
     func newStream(_ view: StreamView, of table: String) -> StreamDescription {
         self.catalog.newStream(view, of: table, at: self.wall)
     }
 
     /// A page of `ListStreams`, by table and age.
-    func streams(_ request: ListStreamsRequest) -> OperationResponse {
+    func listStreams(_ request: ListStreamsRequest) -> OperationResponse {
         var streams: [StreamSummary] = []
         for record in self.catalog.sealedTables + self.catalog.tables
         where request.table == nil || record.name == request.table {
-            for stream in record.streams(at: self.wall, keptFor: self.rounds.streamsKeptFor) {
+            for stream in record.streams(at: self.wall, keptFor: self.reconciler.streamsKeptFor) {
                 streams.append(record.summary(ofStream: stream.enabledAt, in: self.regionName))
             }
         }
@@ -27,10 +27,9 @@ extension ControlPlane {
 }
 
 extension Catalog {
-    /// A stream that begins now; its label counts milliseconds, and follows those of all streams
-    /// that tables of the name had here.
+    /// Returns a new stream whose millisecond label follows all earlier labels for this table name.
     func newStream(_ view: StreamView, of table: String, at wall: WallTime) -> StreamDescription {
-        let former = self.streamedTables(named: table).flatMap(\.everyStream)
+        let former = self.liveOrSealedTables(named: table).flatMap(\.allStreams)
         let last = former.map { $0.enabledAt.nanoseconds / 1_000_000 }.max() ?? 0
         let milliseconds = max(wall.nanoseconds / 1_000_000, last + 1)
         return StreamDescription(
@@ -41,22 +40,21 @@ extension Catalog {
 }
 
 extension TableRecord {
-    /// All that this table is known to have had, the one that is on at the end.
-    public var everyStream: [StreamDescription] {
+    /// All known streams of the table, with the enabled one last.
+    public var allStreams: [StreamDescription] {
         self.options.formerStreams.map(\.stream) + (self.settings.stream.map { [$0] } ?? [])
     }
 
-    /// All that can be read at a time, the one that is on at the end; others for so long after they
-    /// were switched off.
+    /// Returns the readable streams: those disabled within `keptFor`, then the enabled one.
     public func streams(at now: WallTime, keptFor: Nanoseconds) -> [StreamDescription] {
-        // What is kept for an export alone is no stream to clients.
+        // Hide shards that exist only for a Kinesis export.
         let former = self.formerStreams(at: now, keptFor: keptFor).filter {
             $0.enabledAt != self.exportsSince
         }
         return former + (self.settings.stream.map { [$0] } ?? [])
     }
 
-    /// Those that have ended, and whose changes are still kept.
+    /// Returns the disabled streams that are still retained.
     func formerStreams(at now: WallTime, keptFor: Nanoseconds) -> [StreamDescription] {
         self.options.formerStreams.filter { stream in
             now.nanoseconds - min(now.nanoseconds, stream.disabledAt.nanoseconds) < keptFor
@@ -67,14 +65,14 @@ extension TableRecord {
         StreamSummary(region: region, table: self.name, enabledAt: enabledAt)
     }
 
-    /// The stream that a request means.
+    /// Returns the readable stream that an ARN names.
     public func stream(
-        _ name: ResourceName,
+        _ name: DynamoResourceARN,
         at now: WallTime,
         keptFor: Nanoseconds
     ) -> StreamDescription? {
         self.streams(at: now, keptFor: keptFor).first {
-            Timestamp.label($0.enabledAt) == name.streamLabel
+            TimestampFormat.label($0.enabledAt) == name.streamLabel
         }
     }
 }

@@ -2,9 +2,9 @@ import DynamoAPI
 import Placement
 import Primitives
 
-/// Tables become strong with both other regions at once, and give both up at once.
+/// Adds or removes both other regions of a strong table in one step.
 ///
-/// Source: findings 257 to 261 of ack-api-quirks, run against the service in October 2026.
+/// Source: findings 257 to 261 of ack-api-quirks, run against DynamoDB in October 2026.
 extension ControlPlane {
     /// Changes the regions of a table that is strong, or is to be.
     ///
@@ -20,7 +20,7 @@ extension ControlPlane {
             )
         }
         guard request.isStrong else {
-            try self.dissolve(&table, request)
+            try self.removeStrongReplicas(of: &table, by: request)
             return []
         }
         let own = self.catalog.region
@@ -35,23 +35,23 @@ extension ControlPlane {
             others.append(try self.otherRegion(named: update.region))
         }
         try self.checkMayBeStrong(table, hasItems: hasItems)
-        // Nothing that is said of the regions that it had before concerns it.
+        // A new ID keeps messages about the table's former replicas from affecting it.
         var global = GlobalState(GlobalTableID(region: own, table: table.id, createdAt: self.wall))
         global.strong = StrongRegions(voters: [own] + others, hasWitness: request.witness != nil)
-        for region in others { global.add(region, sponsor: own, at: self.wall) }
+        for region in others { global.add(region, backfillSource: own, at: self.wall) }
         table.global = global
         return Array(others.prefix(request.replicas.count))
     }
 
     private func checkMayBeStrong(_ table: TableRecord, hasItems: Bool) throws(ServiceError) {
         guard table.options.locals.isEmpty else {
-            throw .notStrong("Local secondary indexes are not supported")
+            throw .unsupportedWithMRSC("Local secondary indexes are not supported")
         }
         guard table.options.timeToLive == nil else { throw .strongTimeToLive }
-        guard !hasItems else { throw .notStrong("Tables that contain items are not supported") }
-        try self.checkWritesScale(table)
-        guard self.catalog.groups(of: table.id).allSatisfy({ $0.generation == 0 }) else {
-            throw .notStrong("Tables whose partitions were split or merged are not supported")
+        guard !hasItems else { throw .unsupportedWithMRSC("Tables that contain items are not supported") }
+        try self.checkWriteAutoScaling(table)
+        guard self.catalog.raftGroups(of: table.id).allSatisfy({ $0.generation == 0 }) else {
+            throw .unsupportedWithMRSC("Tables whose partitions were split or merged are not supported")
         }
         guard self.catalog.tables.count(where: \.isStrong) < TableLimits.strongTablesMax else {
             throw ServiceError(
@@ -62,7 +62,7 @@ extension ControlPlane {
         }
     }
 
-    private func dissolve(_ table: inout TableRecord, _ request: UpdateTableRequest)
+    private func removeStrongReplicas(of table: inout TableRecord, by request: UpdateTableRequest)
         throws(ServiceError)
     {
         let witness = table.global?.strong?.witness.flatMap { table.global?[$0]?.region }
@@ -85,15 +85,15 @@ extension ControlPlane {
             guard request.witness != nil else {
                 throw .validation("Update table delete operation does not include all witnesses.")
             }
-            table.global?.mark(witness, .deleting)
+            table.global?.setStatus(of: witness, to: .deleting)
         }
-        guard table.global?.isLast(self.catalog.region) == true else { throw .strongReplicaAlone }
+        guard table.global?.isSoleSurvivor(self.catalog.region) == true else { throw .strongReplicaAlone }
     }
 }
 
 extension ServiceError {
-    static let strongTimeToLive = ServiceError.notStrong("Time To Live is not supported")
-    static let strongReplicaAlone = ServiceError.notStrong(
+    static let strongTimeToLive = ServiceError.unsupportedWithMRSC("Time To Live is not supported")
+    static let strongReplicaAlone = ServiceError.unsupportedWithMRSC(
         "Deletion of only one table replica is not supported"
     )
 }

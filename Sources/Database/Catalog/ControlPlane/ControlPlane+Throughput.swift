@@ -1,12 +1,12 @@
 import DynamoAPI
 import Primitives
 
-/// What UpdateTable does to billing modes and throughputs, and what it refuses.
+/// Validates and applies UpdateTable's billing mode and throughput.
 ///
-/// Texts and rules are those of findings 128, 134, 152, 153, 164 and 170 of ack-api-quirks, run
-/// against the service in October 2026.
+/// Messages and rules follow findings 128, 134, 152, 153, 164 and 170 of ack-api-quirks, run
+/// against DynamoDB in October 2026.
 extension ControlPlane {
-    /// Sets the billing mode of an update, if the table's throughput may be what is asked for.
+    /// Validates the requested throughput and sets the billing mode.
     func changeBilling(
         of settings: inout TableSettings,
         from table: TableRecord,
@@ -15,7 +15,7 @@ extension ControlPlane {
         let mode = request.billingMode ?? table.settings.billingMode
         if let throughput = request.throughput {
             guard mode == .provisioned else { throw .throughputOnDemand }
-            guard throughput != self.wanted(.table, of: table).provisioned else {
+            guard throughput != self.desiredCapacity(.table, of: table).provisioned else {
                 throw .throughputUnchanged(throughput, of: "the table", by: "the table")
             }
             try AccountLimits().check(throughput, in: self.regionName)
@@ -45,14 +45,14 @@ extension ControlPlane {
         }
     }
 
-    /// Refuses what an index's throughput may not become.
-    func check(
-        _ index: IndexRecord,
+    /// Rejects an invalid change of an index's throughput.
+    func checkThroughput(
+        of index: IndexRecord,
         in table: TableRecord,
-        _ mode: BillingMode,
-        _ asked: CapacityChange
+        mode: BillingMode,
+        change requested: CapacityChange
     ) throws(ServiceError) {
-        let (throughput, onDemand, warm) = (asked.throughput, asked.onDemand, asked.warm)
+        let (throughput, onDemand, warm) = (requested.throughput, requested.onDemand, requested.warm)
         if mode == .payPerRequest {
             guard throughput == nil, onDemand != nil || warm != nil else {
                 throw .invalid(
@@ -67,7 +67,7 @@ extension ControlPlane {
             )
         }
         if let throughput {
-            let present = table.holder(named: index.name).map { self.wanted($0, of: table) }
+            let present = table.capacityOwner(named: index.name).map { self.desiredCapacity($0, of: table) }
             guard throughput != present?.provisioned else {
                 throw .throughputUnchanged(
                     throughput,
@@ -81,7 +81,7 @@ extension ControlPlane {
 }
 
 extension AccountLimits {
-    /// Refuses more than one table or index may have.
+    /// Rejects throughput above the limit for one table or index.
     func check(
         _ throughput: ProvisionedThroughput,
         in region: String,

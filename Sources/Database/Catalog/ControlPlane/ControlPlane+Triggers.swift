@@ -1,46 +1,46 @@
 public import DynamoAPI
 public import Primitives
 
-/// Event source mappings, as Lambda decides them.
+/// Manages event source mappings by Lambda's rules.
 extension ControlPlane {
     func decide(_ operation: TriggerOperation) throws(ServiceError) -> Decision {
         switch operation {
         case .create(let source, let start, let changes):
-            return try self.create(source, start, changes)
+            return try self.createTrigger(source: source, start: start, changes: changes)
         case .get(let id):
-            let (table, place) = try self.trigger(id)
-            let trigger = table.options.triggers[place]
-            return .answer(.trigger(trigger.description(in: self.regionName, table)))
+            let (table, index) = try self.trigger(id)
+            let trigger = table.options.triggers[index]
+            return .respond(.trigger(trigger.description(in: self.regionName, table)))
         case .list(let source, let function, let after, let limit):
-            return .answer(self.page(source, function, after: after, limit: limit))
+            return .respond(self.listTriggers(source: source, function: function, after: after, limit: limit))
         case .update(let id, let changes):
-            let (table, place) = try self.trigger(id)
+            let (table, index) = try self.trigger(id)
             var next = table
-            try next.options.triggers[place].settings.apply(changes, in: self.regionName)
-            next.options.triggers[place].modifiedAt = self.wall
-            return self.change(table, to: next, next.options.triggers[place], .updating)
+            try next.options.triggers[index].settings.apply(changes, in: self.regionName)
+            next.options.triggers[index].modifiedAt = self.wall
+            return self.proposeTriggerChange(table, to: next, trigger: next.options.triggers[index], state: .updating)
         case .delete(let id):
-            let (table, place) = try self.trigger(id)
+            let (table, index) = try self.trigger(id)
             var next = table
-            let removed = next.options.triggers.remove(at: place)
-            return self.change(table, to: next, removed, .deleting)
+            let removed = next.options.triggers.remove(at: index)
+            return self.proposeTriggerChange(table, to: next, trigger: removed, state: .deleting)
         case .listTags(let arn):
-            let (table, place) = try self.trigger(arn: arn)
-            return .answer(.mappingTags(table.options.triggers[place].settings.tags))
+            let (table, index) = try self.trigger(arn: arn)
+            return .respond(.mappingTags(table.options.triggers[index].settings.tags))
         case .changeTags(let arn, let change):
-            let (table, place) = try self.trigger(arn: arn)
+            let (table, index) = try self.trigger(arn: arn)
             var next = table
-            try next.options.triggers[place].settings.apply([change], in: self.regionName)
-            return self.change(table, to: next, answer: .done)
+            try next.options.triggers[index].settings.apply([change], in: self.regionName)
+            return self.proposeChange(table, to: next, response: .done)
         }
     }
 
-    private func create(
-        _ source: ResourceName,
-        _ start: Trigger.Start,
-        _ changes: [TriggerChange]
+    private func createTrigger(
+        source: DynamoResourceARN,
+        start: Trigger.Start,
+        changes: [TriggerChange]
     ) throws(ServiceError) -> Decision {
-        let keptFor = self.rounds.streamsKeptFor
+        let keptFor = self.reconciler.streamsKeptFor
         guard source.region == self.regionName, let table = self.catalog.table(named: source.table),
             let stream = table.stream(source, at: self.wall, keptFor: keptFor)
         else { throw ServiceError(.invalidTrigger, "Stream not found: \(source.arn)") }
@@ -63,7 +63,7 @@ extension ControlPlane {
             throw ServiceError(.invalidTrigger, text)
         }
         let trigger = Trigger(
-            self.nextReader(of: table),
+            self.nextReaderNumber(of: table),
             stream: stream.enabledAt,
             start,
             settings,
@@ -71,23 +71,23 @@ extension ControlPlane {
         )
         var next = table
         next.options.triggers.append(trigger)
-        return self.change(table, to: next, trigger, .creating)
+        return self.proposeTriggerChange(table, to: next, trigger: trigger, state: .creating)
     }
 
-    private func change(
+    private func proposeTriggerChange(
         _ table: TableRecord,
         to next: TableRecord,
-        _ trigger: Trigger,
-        _ state: TriggerDescription.State
+        trigger: Trigger,
+        state: TriggerDescription.State
     ) -> Decision {
         let description = trigger.description(in: self.regionName, table, state)
-        return self.change(table, to: next, answer: .trigger(description))
+        return self.proposeChange(table, to: next, response: .trigger(description))
     }
 
     private func trigger(_ id: ResourceID) throws(ServiceError) -> (TableRecord, Int) {
         for table in self.triggeringTables {
-            let place = table.options.triggers.firstIndex { self.id(of: $0, table) == id }
-            if let place { return (table, place) }
+            let index = table.options.triggers.firstIndex { self.id(of: $0, table) == id }
+            if let index { return (table, index) }
         }
         throw .noTrigger
     }
@@ -98,25 +98,26 @@ extension ControlPlane {
                 "Resource not found: \(arn.prefix(300)); only event source mappings have tags"
             throw ServiceError(.triggerNotFound, text)
         }
-        let (table, place) = try self.trigger(id)
-        guard table.options.triggers[place].description(in: self.regionName, table).arn == arn
+        let (table, index) = try self.trigger(id)
+        guard table.options.triggers[index].description(in: self.regionName, table).arn == arn
         else { throw .noTrigger }
-        return (table, place)
+        return (table, index)
     }
 
-    /// Tables with triggers; those of deleted tables still tell what changed before.
+    /// The tables with triggers, including deleted tables whose earlier changes are still
+    /// delivered.
     private var triggeringTables: [TableRecord] {
-        func triggers(_ table: TableRecord) -> Bool { !table.options.triggers.isEmpty }
-        return self.catalog.sealedTables.filter(triggers) + self.catalog.tables.filter(triggers)
+        func hasTriggers(_ table: TableRecord) -> Bool { !table.options.triggers.isEmpty }
+        return self.catalog.sealedTables.filter(hasTriggers) + self.catalog.tables.filter(hasTriggers)
     }
 
     private func id(of trigger: Trigger, _ table: TableRecord) -> ResourceID {
         trigger.id(in: self.regionName, table.id)
     }
 
-    private func page(
-        _ source: String?,
-        _ function: String?,
+    private func listTriggers(
+        source: String?,
+        function: String?,
         after: ResourceID?,
         limit: Int
     ) -> OperationResponse {
@@ -127,8 +128,8 @@ extension ControlPlane {
             source != nil && $0.stream.arn != source
                 || function != nil && $0.trigger.settings.function != function
         }
-        if let after, let place = found.firstIndex(where: { $0.id == after }) {
-            found.removeFirst(place + 1)
+        if let after, let index = found.firstIndex(where: { $0.id == after }) {
+            found.removeFirst(index + 1)
         }
         let page = Array(found.prefix(limit))
         return .triggers(page, next: page.count < found.count ? page.last?.id : nil)

@@ -2,38 +2,37 @@ public import DynamoAPI
 public import Placement
 public import Primitives
 
-/// Decides what clients ask of tables, as the leader of a region's catalog does.
+/// Validates table operations on the catalog's leader and turns them into catalog commands.
 ///
-/// It looks at the catalog and changes nothing. What is to change comes out as one command, which
-/// the catalog carries out whole; if another change of the table comes first it does nothing, and
-/// the request is decided anew.
+/// It only reads the catalog. Each change is one command, applied atomically. If the table changes
+/// first, the command has no effect and the request is decided again.
 public struct ControlPlane {
     public enum Decision: Equatable {
-        case answer(OperationResponse)
-        /// The table as it is.
+        case respond(OperationResponse)
+        /// Respond with the table's description.
         case describe(TableRecord)
-        /// A change; without an `answer` of its own the client is shown the table.
-        case propose(CatalogCommand, table: String, answer: OperationResponse? = nil)
-        /// A new replica, if its region says that the name is free there.
-        case inquire(RegionID)
-        /// A strong table is left to this region, if its shared log says so.
+        /// Propose a command; the default response is the table's description.
+        case propose(CatalogCommand, table: String, response: OperationResponse? = nil)
+        /// Check first that the table's name is free in the new replica's region.
+        case checkNameIsFree(RegionID)
+        /// Reduce a strong table to this region, if its shared log agrees.
         case dissolve(TableID)
     }
 
     let catalog: Catalog
-    let rounds: CatalogRounds
+    let reconciler: CatalogReconciler
     let layout: ClusterLayout
     /// The number of partitions of tables that are made here.
     let partitionsPerTable: Int
     let wall: WallTime
     /// There is a Kinesis that tables may be exported to.
     let hasKinesis: Bool
-    /// Capacity runs out in this cluster, and so changes of it have the service's limits.
+    /// Whether the cluster enforces capacity, and with it DynamoDB's limits on capacity changes.
     let limitsChanges: Bool
 
     public init(
         _ catalog: Catalog,
-        _ rounds: CatalogRounds,
+        _ reconciler: CatalogReconciler,
         _ layout: ClusterLayout,
         partitionsPerTable: Int,
         wall: WallTime,
@@ -41,7 +40,7 @@ public struct ControlPlane {
         limitsChanges: Bool = false
     ) {
         self.catalog = catalog
-        self.rounds = rounds
+        self.reconciler = reconciler
         self.layout = layout
         self.partitionsPerTable = partitionsPerTable
         self.wall = wall
@@ -53,23 +52,23 @@ public struct ControlPlane {
 
     /// Decides an operation on tables.
     ///
-    /// The regions in `free` have said that the name of a new replica is free there; `hasItems` is
-    /// what is known here of a table that is to be strong.
+    /// `free` lists the regions that confirmed that a new replica's name is free. `hasItems` is
+    /// whether a table that is to become strong is known to contain items.
     public func decide(_ operation: TableOperation, free: [RegionID] = [], hasItems: Bool = false)
         throws(ServiceError) -> Decision
     {
         switch operation {
-        case .create(let request): return try self.create(request)
+        case .create(let request): return try self.createTable(request)
         case .describe(let name): return .describe(try self.table(named: name))
-        case .list(let request): return .answer(self.tableNames(request))
-        case .delete(let name): return try self.delete(try self.table(named: name))
+        case .list(let request): return .respond(self.tableNames(request))
+        case .delete(let name): return try self.deleteTable(try self.table(named: name))
         case .update(let request):
             let table = try self.table(named: request.table)
             if let update = request.disassociation { return try self.decide(update, of: table) }
-            return try self.update(table, request, free, hasItems: hasItems)
+            return try self.updateTable(table, by: request, free: free, hasItems: hasItems)
         case .option(let option): return try self.decide(option)
         case .trigger(let trigger): return try self.decide(trigger)
-        case .listStreams(let request): return .answer(self.streams(request))
+        case .listStreams(let request): return .respond(self.listStreams(request))
         case .archive(let operation): return try self.decide(operation)
         }
     }
@@ -79,21 +78,21 @@ public struct ControlPlane {
         return table
     }
 
-    /// Has the catalog make `next` of a table.
-    func change(
+    /// Returns the decision to replace `table` with `next`.
+    func proposeChange(
         _ table: TableRecord,
         to next: TableRecord,
-        answer: OperationResponse? = nil
+        response: OperationResponse? = nil
     ) -> Decision {
         var next = next
         if let stream = table.settings.stream, next.settings.stream != stream {
-            next.options.retire(stream, at: self.wall)
+            next.options.retireStream(stream, at: self.wall)
         }
-        let stamped = next.stamped(asChangeOf: table, by: self.catalog.region, at: self.wall)
-        return .propose(.changeTable(stamped), table: table.name, answer: answer)
+        let timestamped = next.timestamped(asChangeOf: table, by: self.catalog.region, at: self.wall)
+        return .propose(.changeTable(timestamped), table: table.name, response: response)
     }
 
-    func create(_ request: CreateTableRequest, load: TableLoad? = nil) throws(ServiceError)
+    func createTable(_ request: CreateTableRequest, load: TableLoad? = nil) throws(ServiceError)
         -> Decision
     {
         if let present = self.catalog.table(named: request.table) {
@@ -135,7 +134,7 @@ public struct ControlPlane {
         return .propose(.createTable(record), table: request.table)
     }
 
-    private func delete(_ table: TableRecord) throws(ServiceError) -> Decision {
+    private func deleteTable(_ table: TableRecord) throws(ServiceError) -> Decision {
         guard !table.settings.isDeletionProtected else { throw .protectedTable }
         let status = self.description(of: table).status
         guard table.serves(in: self.catalog.region) else { throw .tableInUse(table.name, status) }
@@ -147,73 +146,73 @@ public struct ControlPlane {
         var next = table
         if table.isGlobal {
             // Another region must know that this one leaves before the local copy goes.
-            next.global?.mark(self.catalog.region, .deleting)
-        } else if self.rounds.delay > 0 || table.options.archive?.isContinuous == true {
+            next.global?.setStatus(of: self.catalog.region, to: .deleting)
+        } else if self.reconciler.delay > 0 || table.options.archive?.isContinuous == true {
             next.status = .deleting
         } else {
-            return .propose(self.rounds.removal(of: table), table: table.name)
+            return .propose(self.reconciler.deleteCommand(for: table), table: table.name)
         }
-        return self.change(table, to: next)
+        return self.proposeChange(table, to: next)
     }
 
-    private func update(
+    private func updateTable(
         _ table: TableRecord,
-        _ request: UpdateTableRequest,
-        _ free: [RegionID],
+        by request: UpdateTableRequest,
+        free: [RegionID],
         hasItems: Bool
     ) throws(ServiceError) -> Decision {
         let status = self.description(of: table).status
-        guard status == .active || status == .updating && self.mayChange(table, request) else {
-            throw self.inUse(table, status, request)
+        guard status == .active || status == .updating && self.isAllowedWhileUpdating(table, request) else {
+            throw self.inUseError(for: table, status: status, request: request)
         }
-        // Whoever is to delete it may have to lift its protection.
-        guard !table.isLost || request.isOfProtectionAlone else {
+        // Deletion protection stays changeable, so that the table can be deleted.
+        guard !table.isLost || request.changesOnlyProtection else {
             throw .replicationDenied(table.name)
         }
         var next = table
         try next.changeSettingsReplication(by: request)
         let update = request.replicas.first
-        // The ``KeyDesk`` has put the keys of the replicas there.
+        // The ``TableKeyService`` has put the replicas' keys into the request.
         if update != nil, let keys = request.encryption { next.options.encryption = keys }
         let isOfMembers = update.map { $0 != .update(region: $0.region) } == true
         if request.isStrong || request.witness != nil || table.isStrong && isOfMembers {
             let added = try self.changeStrongRegions(of: &next, request, hasItems: hasItems)
-            // Of two regions that delete each other only the shared log can say which one stays.
+            // If two regions delete each other, only the shared log can decide which one stays.
             if table.isStrong, self.catalog.bug != .catalogDissolvesAlone {
                 return .dissolve(table.id)
             }
             try self.changeOverrides(of: &next, by: request)
-            if let region = added.first(where: { !free.contains($0) }) { return .inquire(region) }
+            if let region = added.first(where: { !free.contains($0) }) { return .checkNameIsFree(region) }
         } else if update != nil {
             guard request.replicas.count == 1 || !isOfMembers else { throw .severalReplicas }
             var added: RegionID?
             for update in request.replicas { added = try self.changeReplicas(of: &next, update) }
             try self.changeOverrides(of: &next, by: request)
-            if let added, !free.contains(added) { return .inquire(added) }
+            if let added, !free.contains(added) { return .checkNameIsFree(added) }
         } else {
             next.settings = try self.settings(of: table, changedBy: request)
             try self.changeOptions(of: &next, from: table, by: request)
         }
         try self.checkQuotas(of: next, from: table)
-        if next.status == .updating || self.rounds.delay > 0 {
-            next.keepServing(as: table, in: self.catalog.region)
+        if next.status == .updating || self.reconciler.delay > 0 {
+            next.retainCapacity(of: table, in: self.catalog.region)
         }
-        return self.change(table, to: next)
+        return self.proposeChange(table, to: next)
     }
 
-    /// What may change while something else of the table does: its protection, and its indexes,
-    /// which have a limit of their own.
-    private func mayChange(_ table: TableRecord, _ request: UpdateTableRequest) -> Bool {
-        if request.isOfProtectionAlone { return true }
+    /// Whether the request changes only deletion protection, or only indexes, which have their own
+    /// limit.
+    private func isAllowedWhileUpdating(_ table: TableRecord, _ request: UpdateTableRequest) -> Bool {
+        if request.changesOnlyProtection { return true }
         if table.global?.hasDisassociation == true { return false }
         let isSettled = table.global?.replicas.allSatisfy { $0.status == .active } ?? true
-        return request.isOfIndexesAlone && table.status == .active && isSettled
+        return request.changesOnlyIndexes && table.status == .active && isSettled
     }
 
-    private func inUse(
-        _ table: TableRecord,
-        _ status: TableStatus,
-        _ request: UpdateTableRequest
+    private func inUseError(
+        for table: TableRecord,
+        status: TableStatus,
+        request: UpdateTableRequest
     ) -> ServiceError {
         guard status == .updating else { return .tableInUse(table.name, status) }
         guard request.replicas.isEmpty else { return .resourceChanging }

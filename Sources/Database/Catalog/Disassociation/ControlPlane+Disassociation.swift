@@ -14,7 +14,7 @@ extension ControlPlane {
             )
         }
         guard !table.isStrong, !table.isLost else {
-            throw .notStrong("Replica disassociation is not supported")
+            throw .unsupportedWithMRSC("Replica disassociation is not supported")
         }
         guard table.isGlobal else {
             throw .validation(
@@ -33,8 +33,8 @@ extension ControlPlane {
             try self.checkMayDisassociate(table)
             next.global?.update(self.catalog.region) { $0.disassociation = .announced }
         }
-        if self.rounds.delay > 0, next != table { next.status = .updating }
-        return self.change(table, to: next)
+        if self.reconciler.delay > 0, next != table { next.status = .updating }
+        return self.proposeChange(table, to: next)
     }
 
     private func checkMayDisassociate(_ table: TableRecord) throws(ServiceError) {
@@ -61,9 +61,9 @@ extension ControlPlane {
         }
         guard global.hasDisassociation else { return }
         if description.status == .active { description.status = .updating }
-        for place in description.replicas.indices
-        where global.replicas[place].disassociation != nil
-            && description.replicas[place].status == .active
-        { description.replicas[place].status = .updating }
+        for index in description.replicas.indices
+        where global.replicas[index].disassociation != nil
+            && description.replicas[index].status == .active
+        { description.replicas[index].status = .updating }
     }
 }

@@ -16,8 +16,8 @@ extension GlobalState {
     public var hasDisassociation: Bool { self.replicas.contains { $0.disassociation != nil } }
 
     /// Identifies the boundary up to which a draining replica delivers its writes.
-    public func boundary(of region: RegionID) -> Stamp? {
-        self[region]?.disassociation == .draining ? self.stamp(of: .replica(region)) : nil
+    public func drainBoundary(of region: RegionID) -> HybridTimestamp? {
+        self[region]?.disassociation == .draining ? self.timestamp(of: .replica(region)) : nil
     }
 }
 
@@ -28,7 +28,7 @@ extension PartitionReport {
     public init(
         _ partition: PartitionID,
         drainedTo replica: GlobalState.Replica,
-        at boundary: Stamp
+        at boundary: HybridTimestamp
     ) {
         self.init(.passedOn, partition, to: replica.region, since: max(replica.joined, boundary))
     }

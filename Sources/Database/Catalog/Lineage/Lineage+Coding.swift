@@ -1,34 +1,34 @@
 public import Primitives
 
-/// The bytes of what the catalog keeps of splits and merges, and of what is said about them.
+/// The binary encoding of split and merge state, commands and reports.
 extension Lineage {
     func encode(into writer: inout ByteWriter) {
-        for successions in [self.underWay, self.history] {
-            writer.list(successions) { $1.encode(into: &$0) }
+        for repartitions in [self.inFlight, self.history] {
+            writer.list(repartitions) { $1.encode(into: &$0) }
         }
         writer.list(self.retired) { writer, retired in
             writer.partition(retired.id)
-            writer.varint(retired.home.number)
+            writer.varint(retired.table.number)
             retired.range.encode(into: &writer)
             writer.u64(retired.retiredAt.nanoseconds)
-            writer.bool(retired.owesIndexes)
-            writer.bool(retired.owesRegions)
+            writer.bool(retired.hasPendingIndexChanges)
+            writer.bool(retired.hasUnreplicatedChanges)
             writer.numbers(retired.triggersDone)
         }
     }
 
     init(from reader: inout ByteReader) throws(DecodingError) {
-        for _ in 0..<(try reader.count()) { self.underWay.append(try Succession(from: &reader)) }
-        for _ in 0..<(try reader.count()) { self.history.append(try Succession(from: &reader)) }
+        for _ in 0..<(try reader.count()) { self.inFlight.append(try Repartition(from: &reader)) }
+        for _ in 0..<(try reader.count()) { self.history.append(try Repartition(from: &reader)) }
         for _ in 0..<(try reader.count()) {
             self.retired.append(
                 RetiredPartition(
                     id: try reader.partition(),
-                    home: TableID(try reader.varint()),
+                    table: TableID(try reader.varint()),
                     range: try KeyRange(from: &reader),
                     retiredAt: try reader.time(),
-                    owesIndexes: try reader.bool(),
-                    owesRegions: try reader.bool(),
+                    hasPendingIndexChanges: try reader.bool(),
+                    hasUnreplicatedChanges: try reader.bool(),
                     triggersDone: try reader.numbers()
                 )
             )
@@ -36,11 +36,11 @@ extension Lineage {
     }
 }
 
-extension Succession {
+extension Repartition {
     fileprivate func encode(into writer: inout ByteWriter) {
-        writer.varint(self.home.number)
+        writer.varint(self.table.number)
         writer.numbers(self.parents.map(\.number))
-        writer.numbers(self.heirs.map(\.number))
+        writer.numbers(self.children.map(\.number))
         self.range.encode(into: &writer)
         self.boundary.encode(into: &writer)
         writer.u8(self.cause.rawValue)
@@ -51,17 +51,17 @@ extension Succession {
 
     fileprivate init(from reader: inout ByteReader) throws(DecodingError) {
         self.init(
-            home: TableID(try reader.varint()),
+            table: TableID(try reader.varint()),
             parents: try reader.numbers().map { PartitionID($0) },
-            heirs: try reader.numbers().map { PartitionID($0) },
+            children: try reader.numbers().map { PartitionID($0) },
             range: try KeyRange(from: &reader),
             boundary: try KeyBoundary(from: &reader),
-            cause: try reader.choice(),
-            phase: try reader.choice(),
+            cause: try reader.enumCase(),
+            phase: try reader.enumCase(),
             beganAt: try reader.time(),
             endedAt: try reader.optionalTime()
         )
-        guard !self.parents.isEmpty, !self.heirs.isEmpty else {
+        guard !self.parents.isEmpty, !self.children.isEmpty else {
             throw DecodingError(offset: reader.offset)
         }
     }
@@ -71,27 +71,27 @@ extension LineageCommand {
     func encode(into writer: inout ByteWriter) {
         switch self {
         case .begin(.split(let partition, let boundary), let cause, let time):
-            writer.begin(1, partition)
+            writer.lineageHeader(kind: 1, partition: partition)
             boundary.encode(into: &writer)
             writer.u8(cause.rawValue)
             writer.u64(time.nanoseconds)
         case .begin(.merge(let lower, let upper), let cause, let time):
-            writer.begin(2, lower)
+            writer.lineageHeader(kind: 2, partition: lower)
             writer.partition(upper)
             writer.u8(cause.rawValue)
             writer.u64(time.nanoseconds)
-        case .drain(let id): writer.begin(8, id)
-        case .close(let id): writer.begin(3, id)
+        case .drain(let id): writer.lineageHeader(kind: 8, partition: id)
+        case .close(let id): writer.lineageHeader(kind: 3, partition: id)
         case .finish(let id, let time):
-            writer.begin(4, id)
+            writer.lineageHeader(kind: 4, partition: id)
             writer.u64(time.nanoseconds)
         case .abandon(let id, let time):
-            writer.begin(5, id)
+            writer.lineageHeader(kind: 5, partition: id)
             writer.u64(time.nanoseconds)
-        case .discharge(let id, let discharge):
-            writer.begin(6, id)
+        case .recordDelivery(let id, let discharge):
+            writer.lineageHeader(kind: 6, partition: id)
             discharge.encode(into: &writer)
-        case .forget(let id): writer.begin(7, id)
+        case .forget(let id): writer.lineageHeader(kind: 7, partition: id)
         }
     }
 
@@ -99,15 +99,15 @@ extension LineageCommand {
         let (kind, id) = (try reader.u8(), try reader.partition())
         switch kind {
         case 1:
-            let split = Reshaping.split(id, at: try KeyBoundary(from: &reader))
-            self = .begin(split, try reader.choice(), at: try reader.time())
+            let split = RepartitionPlan.split(id, at: try KeyBoundary(from: &reader))
+            self = .begin(split, try reader.enumCase(), at: try reader.time())
         case 2:
-            let merge = Reshaping.merge(id, try reader.partition())
-            self = .begin(merge, try reader.choice(), at: try reader.time())
+            let merge = RepartitionPlan.merge(id, try reader.partition())
+            self = .begin(merge, try reader.enumCase(), at: try reader.time())
         case 3: self = .close(id)
         case 4: self = .finish(id, at: try reader.time())
         case 5: self = .abandon(id, at: try reader.time())
-        case 6: self = .discharge(id, try Discharge(from: &reader))
+        case 6: self = .recordDelivery(id, try RetiredDeliveryStatus(from: &reader))
         case 7: self = .forget(id)
         case 8: self = .drain(id)
         default: throw DecodingError(offset: reader.offset)
@@ -118,12 +118,12 @@ extension LineageCommand {
 extension LineageReport {
     public func encode(into writer: inout ByteWriter) {
         switch self {
-        case .parent(let parent, let succession, let progress):
-            writer.begin(1, parent)
-            writer.partition(succession)
+        case .parent(let parent, let repartition, let progress):
+            writer.lineageHeader(kind: 1, partition: parent)
+            writer.partition(repartition)
             writer.u8(progress.rawValue)
         case .retired(let id, let discharge, let remains):
-            writer.begin(2, id)
+            writer.lineageHeader(kind: 2, partition: id)
             discharge.encode(into: &writer)
             writer.u8(remains.rawValue)
         }
@@ -132,14 +132,14 @@ extension LineageReport {
     public init(from reader: inout ByteReader) throws(DecodingError) {
         let (kind, id) = (try reader.u8(), try reader.partition())
         switch kind {
-        case 1: self = .parent(id, of: try reader.partition(), try reader.choice())
-        case 2: self = .retired(id, try Discharge(from: &reader), try reader.choice())
+        case 1: self = .parent(id, of: try reader.partition(), try reader.enumCase())
+        case 2: self = .retired(id, try RetiredDeliveryStatus(from: &reader), try reader.enumCase())
         default: throw DecodingError(offset: reader.offset)
         }
     }
 }
 
-extension Discharge {
+extension RetiredDeliveryStatus {
     fileprivate func encode(into writer: inout ByteWriter) {
         writer.bool(self.indexes)
         writer.bool(self.regions)
@@ -156,7 +156,7 @@ extension Discharge {
 }
 
 extension ByteWriter {
-    fileprivate mutating func begin(_ kind: UInt8, _ partition: PartitionID) {
+    fileprivate mutating func lineageHeader(kind: UInt8, partition: PartitionID) {
         self.u8(kind)
         self.partition(partition)
     }

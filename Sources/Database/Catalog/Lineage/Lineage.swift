@@ -1,36 +1,36 @@
 public import Primitives
 
-/// Which partitions of a region are being split or merged, and what is left of those that were.
+/// A region's in-flight splits and merges, and the retired parents of finished ones.
 ///
-/// Ids rise from parents to heirs, and of two partitions that have served the same key one descends
-/// from the other: so whoever has a lower id and a key in common is an ancestor.
+/// Children have higher IDs than their parents, and all partitions that served a key form one line
+/// of descent. A partition with a lower ID and an overlapping range is therefore an ancestor.
 public struct Lineage: Equatable, Sendable {
-    /// Successions that a region has under way at once.
-    public static let underWayMax = 8
-    /// Retired partitions of one table or index.
+    /// The maximum number of concurrent splits and merges in a region.
+    public static let inFlightMax = 8
+    /// The maximum number of retired partitions per table or index.
     static let retiredMax = 256
-    /// Successions of a region that are remembered.
+    /// The maximum length of ``history``.
     static let historyMax = 512
 
     /// The oldest first.
-    public internal(set) var underWay: [Succession] = []
+    public internal(set) var inFlight: [Repartition] = []
     public internal(set) var retired: [RetiredPartition] = []
-    /// Those that are done or abandoned, the last at the end.
-    public internal(set) var history: [Succession] = []
+    /// Finished and abandoned repartitions, oldest first.
+    public internal(set) var history: [Repartition] = []
 
-    /// The one under way that a partition is a parent of.
-    public func succession(of parent: PartitionID) -> Succession? {
-        self.underWay.first { $0.parents.contains(parent) }
+    /// Returns the in-flight repartition of a parent.
+    public func repartition(of parent: PartitionID) -> Repartition? {
+        self.inFlight.first { $0.parents.contains(parent) }
     }
 
-    /// Whether a partition is an heir that does not serve yet.
-    public func isFilled(_ heir: PartitionID) -> Bool {
-        self.underWay.contains { $0.heirs.contains(heir) }
+    /// Whether a partition is a child that does not serve yet.
+    public func isFillingChild(_ child: PartitionID) -> Bool {
+        self.inFlight.contains { $0.children.contains(child) }
     }
 
-    /// Whether a parent marks no more keys for transactions; it may be closed already.
+    /// Whether a parent accepts no new write intents; it may already be closed.
     public func isDraining(_ parent: PartitionID) -> Bool {
-        self.underWay.contains { $0.phase != .filling && $0.parents.contains(parent) }
+        self.inFlight.contains { $0.phase != .filling && $0.parents.contains(parent) }
     }
 
     public func retirement(of id: PartitionID) -> RetiredPartition? {
@@ -38,25 +38,25 @@ public struct Lineage: Equatable, Sendable {
     }
 
     /// The retired partitions that held keys of a partition before it.
-    public func ancestors(of id: PartitionID, _ range: KeyRange, in home: TableID)
+    public func ancestors(of id: PartitionID, _ range: KeyRange, in table: TableID)
         -> [RetiredPartition]
     {
-        self.retired.filter { $0.home == home && $0.id < id && $0.range.overlaps(range) }
+        self.retired.filter { $0.table == table && $0.id < id && $0.range.overlaps(range) }
     }
 
-    mutating func end(_ place: Int, as phase: Succession.Phase, at time: WallTime) -> Succession {
-        var succession = self.underWay.remove(at: place)
-        succession.phase = phase
-        succession.endedAt = time
-        self.history.append(succession)
+    mutating func endRepartition(_ index: Int, as phase: Repartition.Phase, at time: WallTime) -> Repartition {
+        var repartition = self.inFlight.remove(at: index)
+        repartition.phase = phase
+        repartition.endedAt = time
+        self.history.append(repartition)
         if self.history.count > Self.historyMax { self.history.removeFirst() }
-        return succession
+        return repartition
     }
 
-    /// Nothing of a table or index outlives it.
-    mutating func forget(_ home: TableID) {
-        self.underWay.removeAll { $0.home == home }
-        self.retired.removeAll { $0.home == home }
-        self.history.removeAll { $0.home == home }
+    /// Drops all state of a removed table or index.
+    mutating func removeTable(_ table: TableID) {
+        self.inFlight.removeAll { $0.table == table }
+        self.retired.removeAll { $0.table == table }
+        self.history.removeAll { $0.table == table }
     }
 }

@@ -1,56 +1,57 @@
 public import Placement
 public import Primitives
 
-/// Who holds a partition while it moves, and what ``RingCommand``s do.
+/// Tracks the replicas of moving partitions and applies ``RingCommand``s.
 extension Catalog {
     /// Every replica of a partition that is to be kept: the map's, and those of its move.
-    public func holders(of partition: PlacedPartition) -> [ReplicaID] {
-        partition.replicas + (self.moves[partition.id]?.guests ?? [])
+    public func allReplicas(of partition: PlacedPartition) -> [ReplicaID] {
+        partition.replicas + (self.moves[partition.id]?.extraReplicas ?? [])
     }
 
-    /// What the replica of a partition is called that a node is to keep; nil when there is none.
+    /// Returns the ID of the partition's replica on a node, or nil if it has none.
     public func replica(of id: PartitionID, on node: ReplicaID) -> ReplicaID? {
         guard id != .catalog else { return node }
-        return self.place(of: id).flatMap { self.holders(of: $0).first(where: node.sharesDisk) }
+        return self.placement(of: id).flatMap { self.allReplicas(of: $0).first(where: node.sharesDisk) }
     }
 
     /// Every group but the catalog's own, with the token at which the ring places it.
     public var placed: [(partition: PlacedPartition, token: Token)] {
         self.hosted.flatMap { home in
-            self.groups(of: home).map {
+            self.raftGroups(of: home).map {
                 ($0, PartitionMap.placementToken(table: home, range: $0.range))
             }
         }
     }
 
-    /// The partitions that do not lie where the ring wants them, with the nodes that it wants.
+    /// The partitions whose placement differs from the ring's, with their desired nodes.
     public var misplaced: [(partition: PlacedPartition, wanted: [NodeID])] {
-        // While nodes are awaited the ring may be too small: no copy is given up for that.
-        let copies = self.roster.copiesWanted
+        // The ring may be too small while nodes are joining. Do not drop replicas for that.
+        let copies = self.nodeList.desiredReplicaCount
         return self.placed.compactMap { partition, token in
-            let wanted = self.ring.replicas(for: token, count: self.roster.copies)
+            let wanted = self.ring.replicas(for: token, count: self.nodeList.replicationFactor)
             let isPlaced = wanted.allSatisfy(partition.isReplicated)
             return isPlaced && partition.replicas.count <= copies ? nil : (partition, wanted)
         }
     }
 
-    /// - Returns: the partitions whose holders or preferred leader may be others now.
+    /// Applies a command and returns the partitions whose replicas or preferred leader may have
+    /// changed.
     mutating func apply(_ command: RingCommand, at index: UInt64) -> [PartitionID] {
         switch command {
-        case .adopt(let wishes, let version): self.roster.adopt(wishes, of: version, at: index)
-        case .admit(let nodes): self.roster.turn(nodes, from: .joining, to: .filling, at: index)
-        case .setBack(let nodes): self.roster.turn(nodes, from: .filling, to: .joining, at: index)
-        case .aim(let id, let nodes, let since):
-            self.aim(id, at: nodes, since: since, index)
+        case .adoptLayout(let desired, let version): self.nodeList.adopt(desired, of: version, at: index)
+        case .admit(let nodes): self.nodeList.changePhase(of: nodes, from: .joining, to: .filling, at: index)
+        case .revertToJoining(let nodes): self.nodeList.changePhase(of: nodes, from: .filling, to: .joining, at: index)
+        case .setMoveTarget(let id, let nodes, let since):
+            self.setMoveTarget(of: id, to: nodes, since: since, at: index)
             return [id]
-        case .finish(let id, let since):
+        case .finishMove(let id, let since):
             guard let move = self.moves[id], move.since == since else { break }
             self.setReplicas(of: id, to: move.target)
             self.moves.finish(move)
             return [id]
-        case .prefer(let shifts):
+        case .preferLeaders(let shifts):
             for shift in shifts {
-                guard let replicas = self.place(of: shift.partition)?.replicas,
+                guard let replicas = self.placement(of: shift.partition)?.replicas,
                     let first = replicas.firstIndex(where: { $0.node == shift.leader })
                 else { continue }
                 self.setReplicas(
@@ -59,26 +60,26 @@ extension Catalog {
                 )
             }
             return shifts.map(\.partition)
-        case .rest(let changedAt):
-            guard changedAt == self.roster.changedAt, self.moves.underWay.isEmpty,
+        case .finishRebalance(let changedAt):
+            guard changedAt == self.nodeList.changedAt, self.moves.inFlight.isEmpty,
                 self.misplaced.isEmpty
             else { break }
-            self.roster.rest()
+            self.nodeList.finishRebalance()
         }
         return []
     }
 
-    private mutating func aim(_ id: PartitionID, at nodes: [NodeID], since: UInt64, _ index: UInt64)
+    private mutating func setMoveTarget(of id: PartitionID, to nodes: [NodeID], since: UInt64, at index: UInt64)
     {
-        guard let partition = self.place(of: id), !self.roster.isAtRest,
+        guard let partition = self.placement(of: id), !self.nodeList.isBalanced,
             (self.moves[id]?.since ?? 0) == since,
-            since > 0 || self.moves.underWay.count < RingLimits.movesMax,
+            since > 0 || self.moves.inFlight.count < RingLimits.movesMax,
             (1...PlacementLimits.replicasMax).contains(nodes.count),
             Set(nodes).count == nodes.count,
-            nodes.allSatisfy({ self.roster.isOnRing($0) || partition.isReplicated(on: $0) })
+            nodes.allSatisfy({ self.nodeList.isOnRing($0) || partition.isReplicated(on: $0) })
         else { return }
-        let target = nodes.map(self.current)
-        self.moves.aim(id, from: partition.replicas, at: target, since: index, self.bug)
+        let target = nodes.map(self.currentReplica)
+        self.moves.setTarget(of: id, from: partition.replicas, to: target, since: index, self.bug)
     }
 
     private mutating func setReplicas(of id: PartitionID, to replicas: [ReplicaID]) {
@@ -87,18 +88,18 @@ extension Catalog {
         }
     }
 
-    /// A partition that is gone takes its move with it.
-    mutating func forgetOrphanedMoves() {
-        guard !self.moves.underWay.isEmpty else { return }
-        let gone = self.moves.underWay.map(\.partition).filter { self.place(of: $0) == nil }
-        self.moves.forget(where: gone.contains)
+    /// Drops the moves of partitions that no longer exist.
+    mutating func removeOrphanedMoves() {
+        guard !self.moves.inFlight.isEmpty else { return }
+        let gone = self.moves.inFlight.map(\.partition).filter { self.placement(of: $0) == nil }
+        self.moves.removeAll(where: gone.contains)
     }
 
-    func checkMoves(_ broken: inout BrokenInvariants) {
-        broken.expect(!self.roster.isAtRest || self.moves.underWay.isEmpty, "moves at rest")
-        for move in self.moves.underWay {
+    func checkMoves(_ broken: inout InvariantViolations) {
+        broken.expect(!self.nodeList.isBalanced || self.moves.inFlight.isEmpty, "moves at rest")
+        for move in self.moves.inFlight {
             let name = "the move of partition \(move.partition.number)"
-            let holders = self.place(of: move.partition).map(self.holders) ?? []
+            let holders = self.placement(of: move.partition).map(self.allReplicas) ?? []
             broken.expect(move.target.allSatisfy(holders.contains), "\(name) aims at nobody's")
             broken.expect(Set(holders.map(\.node)).count == holders.count, "\(name) has twins")
             broken.expect(holders.allSatisfy(self.isCurrent), "\(name) names a lost disk")

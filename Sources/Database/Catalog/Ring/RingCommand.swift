@@ -1,55 +1,55 @@
 public import Placement
 public import Primitives
 
-/// What the catalog's leader puts into the log while nodes come and go.
+/// A catalog command that changes node membership or rebalances partitions.
 ///
-/// Each says what it was made of, and does nothing when that has changed, or a second time.
+/// Each names the state that it was based on, and has no effect if stale or duplicated.
 public enum RingCommand: Equatable, Sendable {
-    /// What a later layout says of the region's nodes.
-    case adopt([Roster.Wish], layout: UInt64)
+    /// Adopts the desired node states of a newer layout.
+    case adoptLayout([RegionNodeList.DesiredNode], layout: UInt64)
     /// Nodes that were joining hold the catalog, and come onto the ring.
     case admit([NodeID])
     /// Nodes that were being filled are silent, and go off the ring.
-    case setBack([NodeID])
-    /// Begins a move, or turns the one of `since` elsewhere; zero is for none.
-    case aim(PartitionID, at: [NodeID], since: UInt64)
+    case revertToJoining([NodeID])
+    /// Starts a move if `since` is zero, or retargets the move with that `since`.
+    case setMoveTarget(PartitionID, at: [NodeID], since: UInt64)
     /// The group has committed the target as its voters.
-    case finish(PartitionID, since: UInt64)
-    case prefer([LeaderBalance.Shift])
-    /// All is done that the roster asks for which changed last at that command.
-    case rest(UInt64)
+    case finishMove(PartitionID, since: UInt64)
+    case preferLeaders([LeaderBalance.Shift])
+    /// Completes the rebalance for the node list that last changed at this log index.
+    case finishRebalance(UInt64)
 
     func encode(into writer: inout ByteWriter) {
         switch self {
-        case .adopt(let wishes, let version):
+        case .adoptLayout(let desired, let version):
             writer.u8(1)
-            writer.list(wishes) { writer, wish in
-                wish.member.encode(into: &writer)
-                writer.u8(wish.standing.rawValue)
+            writer.list(desired) { writer, node in
+                node.member.encode(into: &writer)
+                writer.u8(node.state.rawValue)
             }
             writer.varint(version)
         case .admit(let nodes):
             writer.u8(2)
             writer.list(nodes) { $0.u16($1.index) }
-        case .setBack(let nodes):
+        case .revertToJoining(let nodes):
             writer.u8(3)
             writer.list(nodes) { $0.u16($1.index) }
-        case .aim(let partition, let nodes, let since):
+        case .setMoveTarget(let partition, let nodes, let since):
             writer.u8(4)
             writer.partition(partition)
             writer.list(nodes) { $0.u16($1.index) }
             writer.varint(since)
-        case .finish(let partition, let since):
+        case .finishMove(let partition, let since):
             writer.u8(5)
             writer.partition(partition)
             writer.varint(since)
-        case .prefer(let shifts):
+        case .preferLeaders(let shifts):
             writer.u8(6)
             writer.list(shifts) { writer, shift in
                 writer.partition(shift.partition)
                 writer.u16(shift.leader.index)
             }
-        case .rest(let changedAt):
+        case .finishRebalance(let changedAt):
             writer.u8(7)
             writer.varint(changedAt)
         }
@@ -58,22 +58,22 @@ public enum RingCommand: Equatable, Sendable {
     init(decoding reader: inout ByteReader) throws(DecodingError) {
         switch try reader.u8() {
         case 1:
-            let wishes = try reader.list { reader throws(DecodingError) in
-                Roster.Wish(try RingMember(decoding: &reader), try reader.choice())
+            let desired = try reader.list { reader throws(DecodingError) in
+                RegionNodeList.DesiredNode(try RingMember(decoding: &reader), try reader.enumCase())
             }
-            self = .adopt(wishes, layout: try reader.varint())
+            self = .adoptLayout(desired, layout: try reader.varint())
         case 2: self = .admit(try Self.nodes(&reader))
-        case 3: self = .setBack(try Self.nodes(&reader))
+        case 3: self = .revertToJoining(try Self.nodes(&reader))
         case 4:
             let partition = try reader.partition()
-            self = .aim(partition, at: try Self.nodes(&reader), since: try reader.varint())
-        case 5: self = .finish(try reader.partition(), since: try reader.varint())
+            self = .setMoveTarget(partition, at: try Self.nodes(&reader), since: try reader.varint())
+        case 5: self = .finishMove(try reader.partition(), since: try reader.varint())
         case 6:
             let shifts = try reader.list { reader throws(DecodingError) in
                 LeaderBalance.Shift(try reader.partition(), to: NodeID(try reader.u16()))
             }
-            self = .prefer(shifts)
-        case 7: self = .rest(try reader.varint())
+            self = .preferLeaders(shifts)
+        case 7: self = .finishRebalance(try reader.varint())
         default: throw DecodingError(offset: reader.offset - 1)
         }
     }

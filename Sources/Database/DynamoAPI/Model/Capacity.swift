@@ -1,7 +1,9 @@
-/// Capacity units as the service counts them.
+/// Computes capacity units as DynamoDB does.
 public enum Capacity {
-    /// A strongly consistent read takes a unit for each 4 KB, an eventually consistent one half of
-    /// that; a miss takes what an item of one block takes.
+    /// Returns the cost of a read: one unit per 4 KB if strongly consistent, and half of that
+    /// otherwise.
+    ///
+    /// A missing item costs as much as a 4 KB item.
     public static func readHalfUnits(bytes: Int, isConsistent: Bool) -> Int {
         max(1, (bytes + 4095) / 4096) * (isConsistent ? 2 : 1)
     }
@@ -10,15 +12,15 @@ public enum Capacity {
     public static func writeHalfUnits(bytes: Int) -> Int { max(1, (bytes + 1023) / 1024) * 2 }
 
     public static func consumed(
-        _ asked: ReturnConsumedCapacity,
+        _ requested: ReturnConsumedCapacity,
         table: String,
         halfUnits: Int
     ) -> ConsumedCapacity? {
-        guard asked != .none else { return nil }
+        guard requested != .none else { return nil }
         return ConsumedCapacity(
             table: table,
             halfUnits: halfUnits,
-            tellsTableApart: asked == .indexes
+            reportsTableShare: requested == .indexes
         )
     }
 }

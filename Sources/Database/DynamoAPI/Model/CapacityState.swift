@@ -1,13 +1,14 @@
 public import Primitives
 
-/// What a table or global index may take in one region.
-public struct CapacityInForce: Equatable, Sendable {
+/// The capacity limits in effect for a table or global index in one region.
+public struct EffectiveCapacity: Equatable, Sendable {
     public var mode: BillingMode
-    /// Zeros on demand.
+    /// The provisioned throughput, which is zero in on-demand mode.
     public var provisioned: ProvisionedThroughput
-    /// Without bounds while throughput is provisioned.
+    /// The on-demand limits, which are unset in provisioned mode.
     public var maxima: OnDemandThroughput
-    /// What it takes at once: on demand no less than was asked for, or was ever provisioned.
+    /// The instantly available throughput; in on-demand mode, at least any requested or past
+    /// capacity.
     public var warm: WarmThroughput
 
     public init(
@@ -23,13 +24,13 @@ public struct CapacityInForce: Equatable, Sendable {
     }
 }
 
-/// What one replica of a global table may read, where that is not what the others may.
+/// One replica's override of a global table's read capacity.
 public struct ReadOverride: Equatable, Sendable {
     public var region: RegionID
     public var units: UInt64?
     /// The on-demand read limit; -1 means none, although the table has one.
     public var unitsMax: Int?
-    /// A replica has its own decreases.
+    /// The replica's own history of increases and decreases.
     public var dates = ThroughputDates()
 
     public init(region: RegionID) { self.region = region }
@@ -40,10 +41,10 @@ public enum InsightsMode: UInt8, Equatable, Sendable, CaseIterable {
     case accessedAndThrottledKeys, throttledKeys
 }
 
-/// Contributor Insights of a table or global index that has had them.
-public struct Insights: Equatable, Sendable {
+/// The Contributor Insights settings of a table or global index on which they were ever enabled.
+public struct ContributorInsightsState: Equatable, Sendable {
     public var mode: InsightsMode
-    /// Ends the names of the rules; nil while they are off.
+    /// The time of enabling, which is the suffix of the rule names, or nil while disabled.
     public var enabledAt: WallTime?
     public var changedAt: WallTime
 
@@ -54,38 +55,38 @@ public struct Insights: Equatable, Sendable {
     }
 }
 
-/// A policy of Application Auto Scaling and its bounds, as that service has told DynamoDB.
+/// An Application Auto Scaling policy and its bounds, as reported to DynamoDB.
 public struct ScalingSettings: Equatable, Sendable {
     public var region: String
-    public var isOfWrites: Bool
+    public var isWrite: Bool
     public var policy: String
     public var unitsMin: UInt64 = 0
     public var unitsMax: UInt64 = 0
-    /// Of a percent.
+    /// The target utilization, in hundredths of a percent.
     public var targetHundredths: UInt64 = 0
-    /// Seconds.
+    /// The cooldown in seconds.
     public var scaleInCooldown: UInt64?
     public var scaleOutCooldown: UInt64?
     public var isScaleInDisabled = false
 
-    public init(region: String, isOfWrites: Bool, policy: String) {
+    public init(region: String, isWrite: Bool, policy: String) {
         self.region = region
-        self.isOfWrites = isOfWrites
+        self.isWrite = isWrite
         self.policy = policy
     }
 }
 
-/// What is kept of the capacity of a table or global index beside the units that were asked for.
+/// The capacity state of a table or global index, apart from its requested units.
 public struct CapacityState: Equatable, Sendable {
-    /// Those of a table are stored among its options.
+    /// The history of throughput changes; a table's is persisted with its options.
     public var dates = ThroughputDates()
-    /// The last switches of a table to billing by request.
+    /// The times of a table's recent switches to on-demand mode.
     public var switches: [WallTime] = []
-    /// In the order of the regions.
+    /// The read overrides, in region order.
     public var overrides: [ReadOverride] = []
-    /// What serves until a change is through; of this region alone, as is all that follows.
-    public var former: CapacityInForce?
-    public var insights: Insights?
+    /// The capacity in effect until an update completes; this and later fields are region-local.
+    public var former: EffectiveCapacity?
+    public var insights: ContributorInsightsState?
     public var scaling: [ScalingSettings] = []
 
     public init() {}

@@ -1,12 +1,12 @@
 import Primitives
 
-/// `SSESpecification`: which key of KMS a table depends on; it has no part in what is on disk.
+/// A table's `SSESpecification`, which names its KMS key but does not encrypt data on disk.
 public struct Encryption: Equatable, Sendable {
     public var isEnabled: Bool
-    /// `KMSMasterKeyId`; nil for the key that AWS manages.
+    /// The `KMSMasterKeyId`, or nil for the AWS managed key.
     ///
-    /// Where replicas have keys of their own, a table has the ARNs of all with a space between
-    /// them: each says itself which region it is for, and all regions share one setting.
+    /// If replicas have their own keys, this lists all their ARNs, separated by spaces. Each ARN
+    /// names its region, so all regions can share one setting.
     public var key: String?
 
     public init(isEnabled: Bool, key: String? = nil) {
@@ -16,14 +16,15 @@ public struct Encryption: Equatable, Sendable {
 
     private var keys: [String] { self.key?.split(separator: " ").map(String.init) ?? [] }
 
-    /// The ARN that a region shows: that of another one, where it was given none.
+    /// Returns the key ARN that a region reports, which is another region's if it has none of its
+    /// own.
     public func arn(in region: String) -> String {
         guard let key, key != KeyARN.managedAlias else { return KeyARN.managed(in: region) }
-        return self.ownKey(in: region) ?? KeyARN.arn(self.keys.first ?? key, in: region)
+        return self.customerKey(in: region) ?? KeyARN.arn(self.keys.first ?? key, in: region)
     }
 
-    /// The key of a customer that lies in this very region.
-    public func ownKey(in region: String) -> String? {
+    /// Returns the customer managed key located in a region, if any.
+    public func customerKey(in region: String) -> String? {
         self.keys.first { KeyARN.region(of: $0) == region }
     }
 }

@@ -1,23 +1,23 @@
 import DataModel
 
 extension EventPattern {
-    /// Why the pattern says nothing, or could never hold; nil for a sound one.
-    public var mistake: String? { Self.mistake(in: self.members) }
+    /// The reason why the pattern is malformed or can never match, or nil if it is valid.
+    public var validationError: String? { Self.validationError(in: self.members) }
 
-    private static func mistake(in pattern: AttributeMap) -> String? {
+    private static func validationError(in pattern: AttributeMap) -> String? {
         for (name, wanted) in pattern.entries {
             let name = String(decoding: name, as: UTF8.self)
             switch wanted {
             case .map(let members):
-                if let mistake = self.mistake(in: members) { return mistake }
+                if let problem = self.validationError(in: members) { return problem }
             case .list(let choices) where name == "$or":
                 for choice in choices {
                     guard case .map(let choice) = choice else { return "$or takes objects" }
-                    if let mistake = self.mistake(in: choice) { return mistake }
+                    if let problem = self.validationError(in: choice) { return problem }
                 }
             case .list(let rules) where !rules.isEmpty:
                 for case .map(let rule) in rules {
-                    if let mistake = self.mistake(ofRule: rule) { return mistake }
+                    if let problem = self.validationError(ofRule: rule) { return problem }
                 }
             default: return "\"\(name)\" must be an object or a list of values"
             }
@@ -25,7 +25,7 @@ extension EventPattern {
         return nil
     }
 
-    private static func mistake(ofRule rule: AttributeMap) -> String? {
+    private static func validationError(ofRule rule: AttributeMap) -> String? {
         guard let (name, operand) = rule.entries.first, rule.entries.count == 1 else {
             return "a rule must have exactly one operator"
         }
@@ -36,19 +36,19 @@ extension EventPattern {
             return nil
         case ("anything-but", .list(let others)):
             return others.isEmpty ? "\"anything-but\" needs at least one value" : nil
-        case ("anything-but", .map(let rule)): return self.mistake(ofRule: rule)
+        case ("anything-but", .map(let rule)): return self.validationError(ofRule: rule)
         case ("numeric", .list(let bounds)):
-            let isSound =
+            let isValid =
                 !bounds.isEmpty && bounds.count % 2 == 0
-                && stride(from: 0, to: bounds.count, by: 2).allSatisfy { place in
-                    guard case .string(let sign) = bounds[place],
-                        case .number = bounds[place + 1]
+                && stride(from: 0, to: bounds.count, by: 2).allSatisfy { index in
+                    guard case .string(let sign) = bounds[index],
+                        case .number = bounds[index + 1]
                     else { return false }
                     return ["=", "<", "<=", ">", ">="].contains(
                         String(decoding: sign, as: UTF8.self)
                     )
                 }
-            return isSound ? nil : "\"numeric\" takes alternating operators and numbers"
+            return isValid ? nil : "\"numeric\" takes alternating operators and numbers"
         case ("exists", _), ("prefix", _), ("suffix", _), ("equals-ignore-case", _),
             ("anything-but", _), ("numeric", _):
             return "invalid value for \"\(text)\""

@@ -1,13 +1,13 @@
 public import DataModel
 
-/// A filter of a trigger: an event pattern, as EventBridge reads them.
+/// A trigger's filter, in EventBridge's event pattern syntax.
 ///
-/// An object asks for members, each by a list of what its value may be; a value in a list that the
-/// event has counts as well. `$or` takes any of several objects.
+/// A pattern lists the allowed values of each member. An array in the event matches if any element
+/// does. `$or` matches if any of several patterns does.
 public struct EventPattern: Equatable, Sendable {
-    /// As its author wrote it.
+    /// The pattern's original text.
     public var text: String
-    /// The same in tree form.
+    /// The parsed pattern.
     public var members: AttributeMap
 
     public init(_ text: String, _ members: AttributeMap) {
@@ -17,11 +17,11 @@ public struct EventPattern: Equatable, Sendable {
 
     public func matches(_ event: AttributeMap) -> Bool { Self.matches(self.members, event) }
 
-    private static let either = Array("$or".utf8)
+    private static let orKey = Array("$or".utf8)
 
     private static func matches(_ pattern: AttributeMap, _ event: AttributeMap) -> Bool {
         pattern.entries.allSatisfy { name, wanted in
-            if name == self.either, case .list(let choices) = wanted {
+            if name == self.orKey, case .list(let choices) = wanted {
                 return choices.contains { choice in
                     guard case .map(let choice) = choice else { return false }
                     return self.matches(choice, event)
@@ -37,17 +37,17 @@ public struct EventPattern: Equatable, Sendable {
         case (.map(let pattern), .list(let elements)):
             elements.contains { self.matches(.map(pattern), $0) }
         case (.map(let pattern), nil):
-            // Only what asks for absence can hold of nothing.
+            // A missing object matches only rules that test for absence.
             !pattern.isEmpty && self.matches(pattern, AttributeMap())
         case (.list(let rules), .list(let elements)?):
-            rules.contains { rule in elements.contains { self.allows(rule, $0) } }
-        case (.list(let rules), _): rules.contains { self.allows($0, value) }
+            rules.contains { rule in elements.contains { self.matchesRule(rule, value: $0) } }
+        case (.list(let rules), _): rules.contains { self.matchesRule($0, value: value) }
         default: false
         }
     }
 
-    /// Whether one entry of a list lets a value through.
-    private static func allows(_ rule: AttributeValue, _ value: AttributeValue?) -> Bool {
+    /// Returns whether a value matches one entry of a pattern's list.
+    private static func matchesRule(_ rule: AttributeValue, value: AttributeValue?) -> Bool {
         guard case .map(let rule) = rule else { return rule == value }
         guard let (name, operand) = rule.entries.first else { return false }
         switch (String(decoding: name, as: UTF8.self), operand, value) {
@@ -58,11 +58,11 @@ public struct EventPattern: Equatable, Sendable {
         case ("equals-ignore-case", .string(let other), .string(let text)?):
             return self.folded(text) == self.folded(other)
         case ("anything-but", .list(let others), let value?):
-            return !others.contains { self.allows($0, value) }
-        case ("anything-but", let other, let value?): return !self.allows(other, value)
+            return !others.contains { self.matchesRule($0, value: value) }
+        case ("anything-but", let other, let value?): return !self.matchesRule(other, value: value)
         case ("numeric", .list(let bounds), .number(let number)?):
             return stride(from: 0, to: bounds.count - 1, by: 2).allSatisfy {
-                self.compares(number, bounds[$0], bounds[$0 + 1])
+                self.satisfies(number, relation: bounds[$0], bound: bounds[$0 + 1])
             }
         default: return false
         }
@@ -79,10 +79,10 @@ public struct EventPattern: Equatable, Sendable {
         String(decoding: text, as: UTF8.self).lowercased()
     }
 
-    private static func compares(
+    private static func satisfies(
         _ number: DecimalNumber,
-        _ relation: AttributeValue,
-        _ bound: AttributeValue
+        relation: AttributeValue,
+        bound: AttributeValue
     ) -> Bool {
         guard case .number(let bound) = bound else { return false }
         switch relation {

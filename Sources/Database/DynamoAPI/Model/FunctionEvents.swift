@@ -1,23 +1,23 @@
 public import Primitives
 
-/// What a trigger calls a function with.
+/// The payload with which a trigger invokes a function.
 public enum FunctionEvent: Equatable, Sendable {
     /// Changes of one shard, in their order.
     case changes([StreamedChange], ShardName, TriggerWindow?)
     /// Changes for a Kinesis data stream.
     case exported([StreamedChange], KinesisDestination.Precision)
-    /// What another function was not able to take.
+    /// A batch that another function failed to process.
     case abandoned(AbandonedBatch)
 }
 
-/// A tumbling window of a trigger: its function carries a state through all batches of one.
+/// A trigger's tumbling window, across whose batches the function carries state.
 public struct TriggerWindow: Equatable, Sendable {
-    /// In seconds since 1970.
+    /// The start of the window, in seconds since 1970.
     public var start: UInt64
     public var end: UInt64
-    /// What the last call answered, as JSON; empty at the beginning.
+    /// The JSON state returned by the previous invocation, which is initially empty.
     public var state: [UInt8]
-    /// No change of the window is left.
+    /// Whether this is the window's final invocation.
     public var isOver = false
 
     public init(start: UInt64, end: UInt64, state: [UInt8] = []) {
@@ -27,12 +27,12 @@ public struct TriggerWindow: Equatable, Sendable {
     }
 }
 
-/// Changes that a trigger gave up.
+/// A batch of changes that a trigger discarded.
 public struct AbandonedBatch: Equatable, Sendable {
     public enum Reason: UInt8, Equatable, Sendable { case retriesExhausted, tooOld }
 
     public var reason: Reason
-    /// Calls that were made with them.
+    /// The number of invocations attempted.
     public var calls: Int
     public var function: String
     public var shard: ShardName
@@ -65,10 +65,11 @@ public struct AbandonedBatch: Equatable, Sendable {
     }
 }
 
-/// How a function's call ended.
-public enum FunctionAnswer: Equatable, Sendable {
-    /// With the sequence numbers of changes that it names as failed, nil for what names none, and
-    /// with the state that it hands to the window's next call.
+/// The outcome of a function invocation.
+public enum FunctionResponse: Equatable, Sendable {
+    /// The function returned, with its failed sequence numbers and the window's next state.
+    ///
+    /// A nil sequence number represents a missing or invalid identifier.
     case done(failures: [UInt64?], state: [UInt8]?)
     case failed(String)
     /// Kinesis will never accept this batch, although it may accept parts of it.

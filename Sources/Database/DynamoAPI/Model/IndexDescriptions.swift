@@ -12,7 +12,7 @@ public enum IndexUpdate: Equatable, Sendable {
 /// A secondary index as `DescribeTable` shows it.
 public struct IndexDescription: Equatable, Sendable {
     public var definition: IndexDefinition
-    /// Nil for a local index.
+    /// The status, or nil for a local index.
     public var status: IndexStatus?
     public var isBackfilling: Bool?
     public var itemCount: UInt64 = 0

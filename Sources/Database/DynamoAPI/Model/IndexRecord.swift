@@ -6,7 +6,7 @@ public enum IndexStatus: UInt8, Equatable, Sendable, CaseIterable {
     case creating, updating, deleting, active
 }
 
-/// `OnDemandThroughput`: the most a table or index may take; nil for no bound.
+/// The maximum on-demand throughput of a table or index; nil means unlimited.
 public struct OnDemandThroughput: Equatable, Sendable {
     public var readUnitsMax: Int?
     public var writeUnitsMax: Int?
@@ -17,7 +17,7 @@ public struct OnDemandThroughput: Equatable, Sendable {
     }
 }
 
-/// `WarmThroughput`: what a table or index takes at once.
+/// The throughput that a table or index can serve instantly.
 public struct WarmThroughput: Equatable, Sendable {
     public var readUnits: UInt64
     public var writeUnits: UInt64
@@ -27,17 +27,17 @@ public struct WarmThroughput: Equatable, Sendable {
         self.writeUnits = writeUnits
     }
 
-    /// What a new table or index takes on demand.
+    /// The warm throughput of a new on-demand table or index.
     public static let newOnDemand = WarmThroughput(readUnits: 12_000, writeUnits: 4_000)
 }
 
 /// A global secondary index or a vector index, as the catalog keeps it.
 public struct IndexRecord: Equatable, Sendable {
-    /// Under which the partition map knows its partitions; of the region, never used again.
+    /// The index's ID in the partition map, which is region-local and never reused.
     public var id = TableID(0)
     public var definition: IndexDefinition
     public var status = IndexStatus.creating
-    /// Added to a table that was there: what the table holds is backfilled.
+    /// Whether the index was added to an existing table and therefore needs a backfill.
     public var isAdded = false
     public var throughput: ProvisionedThroughput
     public var onDemand: OnDemandThroughput?
@@ -59,6 +59,5 @@ public struct IndexRecord: Equatable, Sendable {
     public var name: String { self.definition.name }
     public var isVector: Bool { self.definition.vector != nil }
 
-    /// Whether queries may read it.
-    public var serves: Bool { self.status == .active || self.status == .updating }
+    public var isQueryable: Bool { self.status == .active || self.status == .updating }
 }

@@ -5,17 +5,18 @@ public struct KinesisDestination: Equatable, Sendable {
     /// `ApproximateCreationDateTimePrecision`.
     public enum Precision: UInt8, Equatable, Sendable { case millisecond, microsecond }
 
-    /// `DestinationStatus`, as answers to requests and descriptions tell it.
+    /// The `DestinationStatus` reported in responses.
     public enum Status: UInt8, Equatable, Sendable {
         case disabled, active, enabling, disabling, updating
     }
 
-    /// Its ARN.
+    /// The data stream's ARN.
     public var stream: String
-    /// It is `enabling` until every partition keeps its changes for it.
+    /// The status, which is `enabling` until every partition retains its changes for the
+    /// destination.
     public var status = Status.enabling
     public var precision: Precision
-    /// The reader's, as of a ``Trigger``.
+    /// The destination's number as a stream reader, like that of a ``Trigger``.
     public var number: UInt64
     public var enabledAt: WallTime
 
@@ -33,11 +34,11 @@ public struct KinesisDestination: Equatable, Sendable {
 
     public var isOn: Bool { self.status != .disabled }
 
-    /// The destination as a reader of the table's changes, whatever streams there are.
+    /// The destination as a trigger that reads the table's changes, independently of its streams.
     public var reader: Trigger {
         var settings = TriggerSettings()
         settings.function = self.stream
-        // As many as one call to Kinesis takes.
+        // This is the limit of one PutRecords call.
         settings.batchSize = 500
         settings.reportsFailures = true
         var reader = Trigger(

@@ -8,8 +8,8 @@ public enum SettingsReplicationMode: UInt8, Equatable, Sendable, CaseIterable {
     case enabled, disabled, enabledWithOverrides
 }
 
-extension Choices {
-    static let settingsReplication = ChoiceTable<SettingsReplicationMode>([
+extension APIEnums {
+    static let settingsReplication = EnumNameTable<SettingsReplicationMode>([
         ("ENABLED", .enabled), ("DISABLED", .disabled),
         ("ENABLED_WITH_OVERRIDES", .enabledWithOverrides),
     ])
@@ -17,13 +17,13 @@ extension Choices {
 
 extension RequestTree {
     var settingsReplication: SettingsReplicationMode? {
-        self.choice("GlobalTableSettingsReplicationMode", of: Choices.settingsReplication)
+        self.choice("GlobalTableSettingsReplicationMode", of: APIEnums.settingsReplication)
     }
 }
 
 extension JSONWriter {
     mutating func write(_ mode: SettingsReplicationMode) {
-        let name = Choices.settingsReplication.name(of: mode)
+        let name = APIEnums.settingsReplication.name(of: mode)
         self.member("GlobalTableSettingsReplicationMode", name)
     }
 }

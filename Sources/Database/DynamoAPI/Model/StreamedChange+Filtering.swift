@@ -4,16 +4,16 @@ import Primitives
 
 extension StreamedChange {
     /// Returns the record that filters match: the same members and values that a function receives.
-    public func tree(sourceARN: String) -> AttributeMap {
+    public func filterRecord(sourceARN: String) -> AttributeMap {
         var change: AttributeMap = [
             "ApproximateCreationDateTime": .number(DecimalNumber(self.at.epochSecond)),
-            "Keys": Self.typed(self.key.unpacked()),
-            "SequenceNumber": .string(Array(StreamText.sequence(self.sequence).utf8)),
+            "Keys": Self.withTypeTags(self.key.unpacked()),
+            "SequenceNumber": .string(Array(StreamIdentifiers.formatSequence(self.sequence).utf8)),
             "SizeBytes": .number(DecimalNumber(self.size)),
             "StreamViewType": .string(Array(self.view.name.utf8)),
         ]
-        if let former { change[Array("OldImage".utf8)] = Self.typed(former.unpacked()) }
-        if let current { change[Array("NewImage".utf8)] = Self.typed(current.unpacked()) }
+        if let former { change[Array("OldImage".utf8)] = Self.withTypeTags(former.unpacked()) }
+        if let current { change[Array("NewImage".utf8)] = Self.withTypeTags(current.unpacked()) }
         var event: AttributeMap = [
             "eventID": .string(Array(self.id.utf8)),
             "eventVersion": "1.1",
@@ -31,19 +31,19 @@ extension StreamedChange {
         return event
     }
 
-    private static func typed(_ item: AttributeMap) -> AttributeValue {
-        .map(AttributeMap(item.entries.map { ($0.name, self.typed($0.value)) }))
+    private static func withTypeTags(_ item: AttributeMap) -> AttributeValue {
+        .map(AttributeMap(item.entries.map { ($0.name, self.withTypeTags($0.value)) }))
     }
 
-    private static func typed(_ value: AttributeValue) -> AttributeValue {
+    private static func withTypeTags(_ value: AttributeValue) -> AttributeValue {
         switch value {
         case .null: ["NULL": true]
         case .bool(let value): ["BOOL": .bool(value)]
         case .number(let number): ["N": .string(number.text)]
         case .string(let text): ["S": .string(text)]
         case .binary(let bytes): ["B": .string(Base64.encoded(bytes))]
-        case .list(let elements): ["L": .list(elements.map(self.typed))]
-        case .map(let map): ["M": self.typed(map)]
+        case .list(let elements): ["L": .list(elements.map(self.withTypeTags))]
+        case .map(let map): ["M": self.withTypeTags(map)]
         case .stringSet(let texts): ["SS": .list(texts.map { .string($0) })]
         case .numberSet(let numbers):
             ["NS": .list(numbers.map { .string($0.text) })]

@@ -2,9 +2,9 @@ public import DataModel
 public import GlobalReplication
 public import Primitives
 
-/// A shard of a stream by its name: when it was opened, and of which partition.
+/// The name of a stream shard, made of its creation time and its partition.
 ///
-/// Consumers list shards in the order of their names, and need that of their opening.
+/// Consumers list shards by name and rely on that being creation order.
 public struct ShardName: Hashable, Comparable, Sendable {
     /// Milliseconds since 1970.
     public var openedAt: UInt64
@@ -20,37 +20,38 @@ public struct ShardName: Hashable, Comparable, Sendable {
         self.partition = partition
     }
 
-    /// Behind all others.
+    /// A sentinel that sorts after all shards.
     public static let last = ShardName(openedAt: .max, partition: .max)
 
-    public static func < (lhs: Self, rhs: Self) -> Bool {
+    public static func < (_ lhs: Self, _ rhs: Self) -> Bool {
         (lhs.openedAt, lhs.partition) < (rhs.openedAt, rhs.partition)
     }
 }
 
-/// Where a consumer goes on reading.
+/// A consumer's read position in a shard.
 public struct ShardIterator: Equatable, Sendable {
     public var region: UInt8
     public var partition: UInt64
     /// The log entry that opened the shard.
     public var shard: UInt64
     public var position: UInt64
-    /// Changes before this time are passed over; zero once one is met that is not.
+    /// The time before which changes are skipped; it is reset to zero at the first later change.
     public var since: WallTime
     public var issuedAt: WallTime
     /// The stream's ARN, which binaries before format 17 neither issue nor accept.
     public var stream: String?
 
     public var streamLabel: String? {
-        self.stream.flatMap { try? ResourceName(stream: $0) }?.streamLabel
+        self.stream.flatMap { try? DynamoResourceARN(stream: $0) }?.streamLabel
     }
 
-    /// The service forgets them after fifteen minutes.
-    private static let patience: UInt64 = 15 * 60_000_000_000
+    /// The lifetime of an iterator, 15 minutes as in DynamoDB.
+    private static let timeout: UInt64 = 15 * 60_000_000_000
 
-    /// Another node's clock may be ahead, and a client may send whatever it likes.
+    /// Returns whether the iterator is unexpired, tolerating a future issue time from skew or
+    /// forgery.
     public func isValid(at now: WallTime) -> Bool {
-        now < self.issuedAt || now.nanoseconds - self.issuedAt.nanoseconds < Self.patience
+        now < self.issuedAt || now.nanoseconds - self.issuedAt.nanoseconds < Self.timeout
     }
 
     public init(
@@ -72,7 +73,7 @@ public struct ShardIterator: Equatable, Sendable {
     }
 }
 
-/// `ShardIteratorType`, with what it needs.
+/// A `ShardIteratorType` and its argument.
 public enum ShardIteratorStart: Equatable, Sendable {
     case trimHorizon, latest
     case at(UInt64)
@@ -80,20 +81,20 @@ public enum ShardIteratorStart: Equatable, Sendable {
     case time(WallTime)
 }
 
-/// What DynamoDB Streams is asked of one stream.
+/// A DynamoDB Streams operation on one stream.
 public enum StreamOperation: Equatable, Sendable {
-    /// With `parent` only the shards that follow that one.
-    case describe(ResourceName, after: ShardName?, parent: ShardName?, limit: Int)
-    case iterator(ResourceName, shard: ShardName?, ShardIteratorStart)
+    /// Describes a stream, listing only the child shards of `parent` if it is set.
+    case describe(DynamoResourceARN, after: ShardName?, parent: ShardName?, limit: Int)
+    case iterator(DynamoResourceARN, shard: ShardName?, ShardIteratorStart)
     case records(ShardIterator, limit: Int)
 }
 
-/// What DynamoDB Streams answers.
+/// A DynamoDB Streams response.
 public enum StreamResponse: Equatable, Sendable {
     case streams([StreamSummary], last: StreamSummary?)
     case stream(StreamDetails)
     case iterator(ShardIterator)
-    /// Without an iterator the shard is read to its end.
+    /// A page of records; a nil iterator means that the shard has been read to its end.
     case records([StreamedChange], next: ShardIterator?)
 
     /// The response with its iterator in the form that binaries before format 17 accept.
@@ -122,7 +123,7 @@ public struct StreamSummary: Equatable, Sendable {
         self.enabledAt = enabledAt
     }
 
-    public var label: String { Timestamp.label(self.enabledAt) }
+    public var label: String { TimestampFormat.label(self.enabledAt) }
 
     public var arn: String {
         "arn:aws:dynamodb:\(self.region):\(OwnAccount.id):table/\(self.table)"
@@ -155,7 +156,7 @@ public struct StreamDetails: Equatable, Sendable {
     public var view: StreamView
     public var schema: KeySchema
     public var shards: [Shard] = []
-    /// More follow this one.
+    /// The last shard of this page, if more follow.
     public var lastEvaluated: ShardName?
 
     public init(
@@ -188,21 +189,21 @@ public struct StreamedChange: Equatable, Sendable {
     public var event: Event
     public var region: String
     public var sequence: UInt64
-    /// Of the version that it made, the same in every region.
-    public var stamp: Stamp
+    /// The timestamp of the resulting item version, which is identical in every region.
+    public var timestamp: HybridTimestamp
     public var at: WallTime
     public var view: StreamView
     public var key: Item
     public var former: Item?
     public var current: Item?
-    /// The item's time to live ended in this region.
+    /// Whether the change is a TTL deletion made in this region.
     public var isExpiry: Bool
 
     public init(
         _ event: Event,
         region: String,
         sequence: UInt64,
-        stamp: Stamp,
+        timestamp: HybridTimestamp,
         at: WallTime,
         _ view: StreamView,
         key: Item,
@@ -213,7 +214,7 @@ public struct StreamedChange: Equatable, Sendable {
         self.event = event
         self.region = region
         self.sequence = sequence
-        self.stamp = stamp
+        self.timestamp = timestamp
         self.at = at
         self.view = view
         self.key = key
@@ -222,7 +223,7 @@ public struct StreamedChange: Equatable, Sendable {
         self.isExpiry = isExpiry
     }
 
-    /// `SizeBytes`: of the key and all images.
+    /// The `SizeBytes` of the key and all images.
     public var size: Int {
         self.key.size + (self.current?.size ?? 0) + (self.former?.size ?? 0)
     }

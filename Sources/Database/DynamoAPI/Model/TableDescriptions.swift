@@ -15,10 +15,11 @@ public enum ReplicaStatus: UInt8, Equatable, Sendable, CaseIterable {
 public struct ReplicaDescription: Equatable, Sendable {
     public var region: String
     public var status: ReplicaStatus
-    /// Since when it has no permission to replicate; that is shown in place of its status.
+    /// The time at which the replica lost its replication permission, which overrides its status.
     public var deniedSince: WallTime?
-    /// Since when it is known to be without its key; that is shown before all else.
-    public var keylessSince: WallTime?
+    /// The time at which the replica's KMS key was found inaccessible, which overrides all other
+    /// statuses.
+    public var keyInaccessibleSince: WallTime?
     /// Why a creation failed.
     public var statusDescription: String?
     /// 0…100 while the replica is backfilled.
@@ -27,7 +28,7 @@ public struct ReplicaDescription: Equatable, Sendable {
     public var tableClass: TableClass?
     public var classChangedAt: WallTime?
     /// The read capacities that differ from those of the responding region.
-    public var reads: [ReplicaReads] = []
+    public var reads: [ReplicaReadCapacity] = []
     public var warm: WarmThroughput?
     public var indexes: [Index] = []
 
@@ -60,32 +61,32 @@ public struct StreamDescription: Equatable, Sendable {
     }
 }
 
-/// What CreateTable, UpdateTable, DeleteTable and DescribeTable answer.
+/// The table description returned by CreateTable, UpdateTable, DeleteTable and DescribeTable.
 ///
-/// The ARN is made when the response is encoded: from `region` and the name.
+/// The encoder derives the ARN from `region` and the table name.
 public struct TableDescription: Equatable, Sendable {
     public var table: String
-    /// The region that answers.
+    /// The responding region.
     public var region: String
     /// `TableId`.
     public var id = ResourceID(high: 0, low: 0)
     public var status: TableStatus
-    /// It has no permission to replicate; that is shown in place of `ACTIVE`.
+    /// Whether the table lacks its replication permission, which is reported instead of `ACTIVE`.
     public var isDenied = false
     public var createdAt: WallTime
     public var schema: KeySchema
-    /// Known only roughly, as the service's figures are.
+    /// The item count, which is approximate as in DynamoDB.
     public var itemCount: UInt64 = 0
     public var sizeBytes: UInt64 = 0
     public var billingMode: BillingMode = .provisioned
-    /// When the table was last switched to billing by request.
+    /// The time of the last switch to on-demand mode.
     public var payPerRequestSince: WallTime?
     public var throughput: ProvisionedThroughput = .none
     public var stream: StreamDescription?
-    /// The last one that was switched off.
+    /// The most recently disabled stream.
     public var formerStream: StreamDescription?
     public var tableClass: TableClass?
-    /// Also the mode of every replica.
+    /// The settings replication mode of the table and all its replicas.
     public var settingsReplication: SettingsReplicationMode?
     public var classChangedAt: WallTime?
     public var isDeletionProtected = false
@@ -95,7 +96,7 @@ public struct TableDescription: Equatable, Sendable {
     public var replicas: [ReplicaDescription] = []
     public var isStrong = false
     public var witnesses: [ReplicaDescription] = []
-    /// `AttributeDefinitions`; of the table's key alone when empty.
+    /// The `AttributeDefinitions`; if empty, the table's key attributes are reported.
     public var attributes: [KeyAttribute] = []
     public var locals: [IndexDescription] = []
     public var globals: [IndexDescription] = []
@@ -103,13 +104,13 @@ public struct TableDescription: Equatable, Sendable {
     public var throughputDates = ThroughputDates()
     public var onDemand: OnDemandThroughput?
     public var warm: WarmThroughput?
-    /// More warm throughput is on its way.
+    /// Whether an increase in warm throughput is in progress.
     public var isWarming = false
     public var encryption: Encryption?
-    /// Since when it is known to be without its key.
-    public var keylessSince: WallTime?
-    public var archival: Archival?
-    /// While it is being restored.
+    /// The time at which the table's KMS key was found inaccessible.
+    public var keyInaccessibleSince: WallTime?
+    public var archival: TableArchival?
+    /// The source of a restore that is in progress.
     public var restore: RestoreSummary?
 
     public init(
@@ -126,13 +127,14 @@ public struct TableDescription: Equatable, Sendable {
         self.schema = schema
     }
 
-    /// Also the status of a replica, and the reason of an archival.
-    static let keyless = "INACCESSIBLE_ENCRYPTION_CREDENTIALS"
+    /// The table status, replica status and archival reason for an inaccessible KMS key.
+    static let keyInaccessibleStatus = "INACCESSIBLE_ENCRYPTION_CREDENTIALS"
 
-    /// What is shown in place of `ACTIVE` for want of its key.
+    /// The status reported instead of `ACTIVE` if the KMS key is inaccessible or the table is
+    /// archived.
     public var keyStatus: String? {
         guard self.status == .active else { return nil }
         if let archival { return archival.isDone ? "ARCHIVED" : "ARCHIVING" }
-        return self.keylessSince.map { _ in Self.keyless }
+        return self.keyInaccessibleSince.map { _ in Self.keyInaccessibleStatus }
     }
 }

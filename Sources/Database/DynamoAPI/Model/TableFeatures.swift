@@ -1,4 +1,4 @@
-/// `TimeToLiveSpecification` and how far it is in force.
+/// A table's TTL attribute and status.
 public struct TimeToLive: Equatable, Sendable {
     /// `TimeToLiveStatus`.
     public enum Status: UInt8, Equatable, Sendable, CaseIterable {
@@ -14,7 +14,7 @@ public struct TimeToLive: Equatable, Sendable {
     }
 }
 
-/// A resource policy: nodes keep and show it; the gateway enforces it where a topology asks.
+/// A resource policy, which nodes store and the gateway enforces if the topology enables that.
 public struct ResourcePolicy: Equatable, Sendable {
     public var text: String
     /// Names this version of the policy.

@@ -1,14 +1,14 @@
 public import DataModel
 public import JSON
 
-/// How a table and its indexes are keyed, for those who know it from DescribeTable alone.
+/// The key schemas of a table and its indexes, parsed from DescribeTable.
 public struct TableKeys: Sendable {
     public let schema: KeySchema
-    /// The global ones, then the local ones.
+    /// The global indexes, followed by the local ones.
     public let indexes: [(name: String, keys: IndexKeys)]
     public let vectorIndexes: [IndexDefinition]
 
-    /// Takes `Table` of the answer; nil without a key, as a table that is being deleted is told.
+    /// Parses a response's `Table` member, or fails if it has no key, as for a table being deleted.
     public init?(_ table: JSONValue?) {
         guard let table else { return nil }
         func bytes(_ text: JSONValue?) -> [UInt8] { Array((text?.string ?? "").utf8) }

@@ -1,4 +1,4 @@
-/// How many tables there may be, and how much one may have.
+/// The limits on tables and their subresources.
 public enum TableLimits {
     /// Tables of one region.
     public static let tablesMax = 2_500

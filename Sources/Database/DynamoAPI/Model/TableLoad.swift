@@ -2,25 +2,25 @@ public import Primitives
 
 /// `RestoreSummary`: what a table is being restored from.
 public struct RestoreSummary: Equatable, Sendable {
-    /// ARNs.
+    /// The source backup's ARN; `table` is the source table's.
     public var backup: String?
     public var table: String?
-    public var moment: WallTime
+    public var restoreTime: WallTime
 
-    public init(backup: String?, table: String?, moment: WallTime) {
+    public init(backup: String?, table: String?, restoreTime: WallTime) {
         self.backup = backup
         self.table = table
-        self.moment = moment
+        self.restoreTime = restoreTime
     }
 }
 
-/// What fills a table before it serves: a restore or an import.
+/// A restore or import that populates a table before it becomes active.
 public struct TableLoad: Equatable, Sendable {
-    /// By this its maker knows the table again.
+    /// The job ID, by which the loader recognizes its table.
     public var job: String
-    /// Nil for an import.
+    /// The source of a restore, or nil for an import.
     public var restore: RestoreSummary?
-    /// All items are there; indexes may still lack some.
+    /// Whether all items are loaded, although indexes may still be catching up.
     public var isFilled = false
 
     public init(job: String, restore: RestoreSummary?) {
@@ -32,7 +32,7 @@ public struct TableLoad: Equatable, Sendable {
 /// The archive that a table's changes go into, in one region.
 public struct TableArchive: Equatable, Sendable {
     public var id: UInt64
-    /// It is for restores to any point in time, and not only for a backup that is being made.
+    /// Whether the archive serves PITR rather than only an on-demand backup in progress.
     public var isContinuous: Bool
 
     public init(id: UInt64, isContinuous: Bool) {

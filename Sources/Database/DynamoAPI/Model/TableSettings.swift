@@ -8,7 +8,7 @@ public enum TableClass: UInt8, Equatable, Sendable, CaseIterable {
     case standard, standardInfrequentAccess
 }
 
-/// `ProvisionedThroughput`, in capacity units a second; both zero for a table billed by request.
+/// Provisioned capacity units per second, both zero in on-demand mode.
 public struct ProvisionedThroughput: Equatable, Sendable {
     public var readUnits: UInt64
     public var writeUnits: UInt64

@@ -1,6 +1,6 @@
 public import Throttling
 
-/// Why there is no capacity for a request: an entry of `ThrottlingReasons`.
+/// One entry of a throttled request's `ThrottlingReasons`.
 public struct Throttle: Equatable, Sendable {
     public var use: CapacityUse
     public var cause: ThrottleCause
@@ -23,7 +23,7 @@ public struct Throttle: Equatable, Sendable {
         self.resource = resource
     }
 
-    /// `TableWriteProvisionedThroughputExceeded`.
+    /// The reason code, such as `TableWriteProvisionedThroughputExceeded`.
     public var reason: String {
         (self.isIndex ? "Index" : "Table") + (self.use == .read ? "Read" : "Write")
             + self.cause.name
@@ -63,7 +63,7 @@ extension ServiceError {
         self.throttles = [throttle]
     }
 
-    /// Set where a request is refused for want of capacity.
+    /// The first throttling reason, if the request was throttled.
     public var throttling: Throttle? { self.throttles.first }
 }
 

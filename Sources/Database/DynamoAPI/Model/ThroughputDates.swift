@@ -1,13 +1,13 @@
 public import Primitives
 
-/// When the provisioned throughput of a table or index was raised and lowered.
+/// The history of increases and decreases in a table's or index's provisioned throughput.
 ///
-/// The service takes four decreases in a day of UTC at any time, and after them one for every hour
-/// without another: 27 at most. Reads and writes that are lowered together count once.
+/// DynamoDB allows four decreases at any time in a UTC day and then one per hour, for at most 27.
+/// Lowering reads and writes together counts once.
 public struct ThroughputDates: Equatable, Sendable {
     public var increasedAt: WallTime?
     public var decreasedAt: WallTime?
-    /// On the day of ``decreasedAt``, in UTC.
+    /// The number of decreases on the UTC day of ``decreasedAt``.
     public var decreases: UInt64 = 0
 
     private static let freeDecreases: UInt64 = 4
@@ -22,8 +22,8 @@ public struct ThroughputDates: Equatable, Sendable {
         return day == time.nanoseconds / Self.day ? self.decreases : 0
     }
 
-    /// Notes a change of throughput; where changes are `limited`, one decrease too many is refused.
-    public mutating func note(
+    /// Records a throughput change, rejecting a decrease beyond the quota if `isLimited`.
+    public mutating func recordChange(
         from old: ProvisionedThroughput,
         to new: ProvisionedThroughput,
         at time: WallTime,
@@ -63,12 +63,12 @@ public struct ThroughputDates: Equatable, Sendable {
 
     /// `Wednesday, July 25, 2018 8:48:14 PM UTC`.
     private static func text(_ time: WallTime) -> String {
-        let words = Timestamp.http(time).split(separator: " ")
-        let whole = { (short: Substring) in
+        let words = TimestampFormat.http(time).split(separator: " ")
+        let fullName = { (short: Substring) in
             Self.names.first { $0.starts(with: short.prefix(3)) } ?? short
         }
         let hour = time.nanoseconds / Self.hour % 24
-        return "\(whole(words[0])), \(whole(words[2])) \(words[1].drop { $0 == "0" }), \(words[3]) "
+        return "\(fullName(words[0])), \(fullName(words[2])) \(words[1].drop { $0 == "0" }), \(words[3]) "
             + "\((hour + 11) % 12 + 1)\(words[4].dropFirst(2)) \(hour < 12 ? "AM" : "PM") UTC"
     }
 }

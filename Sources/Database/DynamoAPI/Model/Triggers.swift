@@ -1,26 +1,27 @@
 public import Primitives
 
-/// An event source mapping: a function that is called with what a stream tells.
+/// An event source mapping, which invokes a function with a stream's records.
 ///
-/// Each partition's leader reads the partition's own part of the stream for it.
+/// Each partition's leader reads its own part of the stream for the trigger.
 public struct Trigger: Equatable, Sendable {
     /// `StartingPosition`.
     public enum Start: Equatable, Sendable {
         case trimHorizon
-        /// Where the stream stood when the trigger was made.
+        /// The end of the stream when the trigger was created.
         case latest
         case time(WallTime)
     }
 
-    /// Later triggers of a table have higher ones.
+    /// A per-table sequence number that increases with each new trigger.
     public var number: UInt64
-    /// The stream: when it was enabled.
+    /// The source stream, identified by the time at which it was enabled.
     public var stream: WallTime
     public var start: Start
     public var settings: TriggerSettings
     public var createdAt: WallTime
     public var modifiedAt: WallTime
-    /// Of a Kinesis destination: it reads all streams of the table, whatever they show.
+    /// The precision of a Kinesis destination, which reads all the table's streams regardless of
+    /// view type.
     public var export: KinesisDestination.Precision?
 
     public init(
@@ -39,7 +40,7 @@ public struct Trigger: Equatable, Sendable {
     }
 }
 
-/// How changes are handed to a function; names, defaults and bounds are Lambda's.
+/// A trigger's delivery settings, with Lambda's names, defaults and limits.
 public struct TriggerSettings: Equatable, Sendable {
     /// The address or the name of the function.
     public var function = ""
@@ -47,23 +48,23 @@ public struct TriggerSettings: Equatable, Sendable {
     public var qualifiedFunction: String?
     public var isEnabled = true
     public var batchSize = 100
-    /// For so many seconds a batch waits to become full.
+    /// The maximum time in seconds to wait for a full batch.
     public var batchWindow = 0
-    /// Batches of one shard that are with the function at once; those of one key never are.
+    /// The number of concurrent batches per shard; changes to one key are never concurrent.
     public var parallelization = 1
-    /// -1: until the changes are no longer kept.
+    /// The retry limit, or -1 to retry until the changes expire.
     public var retriesMax = -1
-    /// In seconds, after which changes are too old; -1: none is.
+    /// The age in seconds at which changes are discarded, or -1 for no limit.
     public var ageMax = -1
-    /// A batch that fails is cut in two.
+    /// Whether a failed batch is split in two.
     public var bisects = false
-    /// In seconds; zero for none.
+    /// The tumbling window in seconds, or zero for none.
     public var tumblingWindow = 0
-    /// The function may name changes that it failed at.
+    /// Whether the function may report partial batch failures.
     public var reportsFailures = false
     /// Receives a record of each discarded batch: a function, or a ``FailureDestination``'s ARN.
     public var onFailure: String?
-    /// A change has to match any; without one all do.
+    /// The filters, one of which a change must match unless the list is empty.
     public var filters: [EventPattern] = []
     public var tags: [Tag] = []
     /// `KMSKeyArn`, which is only stored and returned.
@@ -74,7 +75,7 @@ public struct TriggerSettings: Equatable, Sendable {
     public init() {}
 }
 
-/// What a request sets of a trigger.
+/// A change that a request makes to a trigger's settings.
 public enum TriggerChange: Equatable, Sendable {
     case function(String)
     /// Follows ``function(_:)``, which clears it.
@@ -133,7 +134,7 @@ extension TriggerSettings {
 
 /// Lambda's operations on event source mappings.
 public enum TriggerOperation: Equatable, Sendable {
-    case create(ResourceName, Trigger.Start, [TriggerChange])
+    case create(DynamoResourceARN, Trigger.Start, [TriggerChange])
     case get(ResourceID)
     case list(source: String?, function: String?, after: ResourceID?, limit: Int)
     case update(ResourceID, [TriggerChange])

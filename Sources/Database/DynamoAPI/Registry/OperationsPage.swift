@@ -1,4 +1,4 @@
-extension Registry {
+extension OperationRegistry {
     /// The first part of docs/reference/operations.md; `atoll operations` appends DAX.
     public static var markdown: String {
         var text = """

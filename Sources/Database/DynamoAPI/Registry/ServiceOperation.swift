@@ -1,27 +1,27 @@
 import HTTP
 
-/// An operation of the service: its name, what it needs, and how its requests are read.
+/// An API operation's name, permissions and request decoder.
 ///
-/// Each is made in the file of its name below `Operations/`, beside its request and its answer;
-/// the ``Registry`` lists them.
+/// Each is defined in its own file under `Operations/`, with its request and response types.
+/// ``OperationRegistry`` lists them.
 public final class ServiceOperation: Sendable {
-    /// The services whose operations are here; all have one address.
+    /// The supported services, which share one endpoint.
     public enum API: String, Sendable {
         case dynamoDB = "DynamoDB_20120810."
         case streams = "DynamoDBStreams_20120810."
-        /// Its clients name operations by paths: see ``TriggerPath``.
+        /// Lambda, whose clients select operations by URL path.
         case lambda = "Lambda_20150331."
 
-        fileprivate var permissions: String { self == .lambda ? "lambda:" : "dynamodb:" }
+        fileprivate var actionPrefix: String { self == .lambda ? "lambda:" : "dynamodb:" }
     }
 
-    /// Who can carry it out.
-    public enum Need: Sendable {
-        /// Nodes that hold items; they are read.
+    /// The kind of access, which determines the nodes that can execute an operation.
+    public enum AccessKind: Sendable {
+        /// Reads items from the nodes that hold them.
         case read
-        /// Leaders of partitions; items are changed.
+        /// Changes items through their partitions' leaders.
         case write
-        /// The region's catalog.
+        /// Goes to the region's catalog.
         case control
     }
 
@@ -38,41 +38,42 @@ public final class ServiceOperation: Sendable {
 
     public let name: String
     public let api: API
-    public let need: Need
+    public let accessKind: AccessKind
     public let capacity: CapacityRule
-    /// The actions that policies must allow; of several, each for the members of its kind.
+    /// The IAM actions to authorize; if there are several, each applies to its kind of request
+    /// member.
     public let actions: [String]
-    /// What there is to say of it here.
+    /// The operation's description in the operations reference.
     public let note: String
     /// Some parameters or effects are missing; the note says which.
     public let isPartial: Bool
-    /// Nodes take it from the supervisor alone, as they do their control pages.
-    let isOfSupervisor: Bool
-    private let reading: Reading
+    /// Whether nodes accept the operation only from the supervisor, like their control pages.
+    let isSupervisorOnly: Bool
+    private let reading: RequestDecoder
 
-    typealias Reading = @Sendable (inout RequestReader) throws(ServiceError) -> Operation
-    typealias TreeReading = @Sendable (RequestTree) throws(ServiceError) -> Operation
+    typealias RequestDecoder = @Sendable (inout RequestReader) throws(ServiceError) -> Operation
+    typealias TreeDecoder = @Sendable (RequestTree) throws(ServiceError) -> Operation
 
-    /// An operation whose requests are read as they come, without a tree.
+    /// Defines an operation whose requests are decoded in a streaming pass, without a tree.
     init(
         _ name: String,
         _ note: String,
-        _ need: Need,
+        _ accessKind: AccessKind,
         _ capacity: CapacityRule = .none,
         allowedBy permissions: [String] = [],
         isPartial: Bool = false,
-        isOfSupervisor: Bool = false,
+        isSupervisorOnly: Bool = false,
         of api: API = .dynamoDB,
-        reading: @escaping Reading
+        reading: @escaping RequestDecoder
     ) {
         self.name = name
         self.api = api
-        self.need = need
+        self.accessKind = accessKind
         self.capacity = capacity
-        self.actions = (permissions.isEmpty ? [name] : permissions).map { api.permissions + $0 }
+        self.actions = (permissions.isEmpty ? [name] : permissions).map { api.actionPrefix + $0 }
         self.note = note
         self.isPartial = isPartial
-        self.isOfSupervisor = isOfSupervisor
+        self.isSupervisorOnly = isSupervisorOnly
         self.reading = reading
     }
 
@@ -83,18 +84,18 @@ public final class ServiceOperation: Sendable {
     convenience init(
         _ name: String,
         _ note: String,
-        _ need: Need = .control,
+        _ accessKind: AccessKind = .control,
         members: String,
         shape: String? = nil,
         isTableOptional: Bool = false,
         isPartial: Bool = false,
-        isOfSupervisor: Bool = false,
+        isSupervisorOnly: Bool = false,
         of api: API = .dynamoDB,
-        reading: @escaping TreeReading
+        reading: @escaping TreeDecoder
     ) {
         let shape = SharedShapes.structure(shape ?? name + "Input", members)
         let namesTable = api == .dynamoDB && !isTableOptional && shape.hasMember("TableName")
-        self.init(name, note, need, isPartial: isPartial, isOfSupervisor: isOfSupervisor, of: api) {
+        self.init(name, note, accessKind, isPartial: isPartial, isSupervisorOnly: isSupervisorOnly, of: api) {
             (reader) throws(ServiceError) in
             try reading(try RequestTree(&reader, shape, namesTable: namesTable))
         }

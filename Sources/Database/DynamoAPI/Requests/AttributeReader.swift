@@ -2,18 +2,18 @@ import DataModel
 import JSON
 import Primitives
 
-/// Reads attributes from DynamoDB's JSON straight into packed form.
+/// Reads attributes from DynamoDB JSON directly into packed form.
 ///
-/// The service checks the types of a whole request before any rule about its values, and so does
-/// this: a wrong type is thrown at once, while a broken rule is noted in ``problem`` and the rest
-/// is still read, without being written.
+/// Like DynamoDB, it checks the types of an entire request before any value rule. A wrong type
+/// throws immediately. A violated rule is recorded in ``problem``, and the remaining input is
+/// parsed but discarded.
 struct AttributeReader {
     /// The first rule that a value breaks: a ValidationException.
-    private(set) var problem: AttributeProblem?
+    private(set) var problem: AttributeViolation?
     private var writer: ValueWriter
     private let style: ValidationStyle
-    /// The rest of what is read is checked, but not kept.
-    private var isMuted = false
+    /// Whether further input is validated without being written.
+    private var isDiscarding = false
 
     init(reserving capacity: Int = 0, _ style: ValidationStyle) {
         self.writer = ValueWriter(reserving: capacity)
@@ -27,57 +27,56 @@ struct AttributeReader {
         + "supported datatypes"
     static let invalid = "One or more parameter values were invalid: "
     static let nameTooLarge = "Attribute name is too large, must be less than 65536 bytes"
-    static let mapOfValues = JSONExpectation.map(
+    static let mapOfValues = ExpectedJSONType.map(
         of: "com.amazonaws.dynamodb.v20120810.AttributeValue"
     )
 
-    private mutating func fail(_ problem: String, _ layer: AttributeProblem.Layer = .content) {
-        if self.problem == nil { self.problem = AttributeProblem(text: problem, layer: layer) }
-        self.isMuted = true
+    private mutating func recordProblem(_ problem: String, _ layer: AttributeViolation.Layer = .content) {
+        if self.problem == nil { self.problem = AttributeViolation(text: problem, layer: layer) }
+        self.isDiscarding = true
     }
 
     /// Reads a map of attributes; nil once there is a problem.
     mutating func item(_ reader: inout RequestReader) throws(ServiceError) -> Item? {
-        if !self.isMuted { self.writer.beginItem() }
+        if !self.isDiscarding { self.writer.beginItem() }
         try reader.beginObject(Self.mapOfValues)
         try self.entries(&reader)
-        guard !self.isMuted else { return nil }
+        guard !self.isDiscarding else { return nil }
         do throws(ValueError) {
             return try self.writer.endItem()
         } catch {
-            throw reader.duplicate()
+            throw reader.duplicateMemberError()
         }
     }
 
-    /// Reads one value in tree form, which stands as a structure's member or as an element; nil
-    /// once there is a problem.
+    /// Reads a structure member or list element as a tree, or returns nil after a problem.
     mutating func value(
         _ reader: inout RequestReader,
         isMember: Bool = false
     ) throws(ServiceError) -> AttributeValue? {
         try self.attribute(&reader, isMember: isMember)
-        return self.isMuted ? nil : self.writer.finishValue().unpacked()
+        return self.isDiscarding ? nil : self.writer.finishValue().unpacked()
     }
 
-    /// Forgets a problem, for the next value.
+    /// Resets the reader for the next value.
     mutating func clear() {
         self.problem = nil
-        self.isMuted = false
+        self.isDiscarding = false
         self.writer.reset()
     }
 
     private mutating func entries(_ reader: inout RequestReader) throws(ServiceError) {
         while let name = try reader.nextName() {
             if name.range.isEmpty {
-                self.fail(
+                self.recordProblem(
                     self.style == .plain
                         ? "Empty attribute name"
                         : Self.invalid + "Attribute names must not be empty"
                 )
             } else if name.range.count > ItemLimits.attributeNameBytesMax {
-                self.fail(Self.nameTooLarge)
+                self.recordProblem(Self.nameTooLarge)
             }
-            if !self.isMuted { reader.json.withBytes(of: name) { self.writer.name($0) } }
+            if !self.isDiscarding { reader.json.withBytes(of: name) { self.writer.name($0) } }
             try self.attribute(&reader)
         }
     }
@@ -97,7 +96,7 @@ struct AttributeReader {
             }
             if seen != 0, reader.json.endTagged() { return }
         } else {
-            guard try reader.isPresent() else { return self.fail(Self.emptyValue, .shape) }
+            guard try reader.isPresent() else { return self.recordProblem(Self.emptyValue, .shape) }
             try reader.beginObject(
                 isMember ? .fieldStructure("AttributeValue") : .valueStructure("AttributeValue")
             )
@@ -105,7 +104,7 @@ struct AttributeReader {
         try self.members(&reader, &seen)
     }
 
-    /// Reads the members of an attribute of which some may have been read.
+    /// Reads the remaining members of an attribute value.
     private mutating func members(
         _ reader: inout RequestReader,
         _ seen: inout UInt16
@@ -116,15 +115,15 @@ struct AttributeReader {
                 continue
             }
             let bit: UInt16 = 1 << UInt16(type.rawValue)
-            guard seen & bit == 0 else { throw reader.duplicate() }
+            guard seen & bit == 0 else { throw reader.duplicateMemberError() }
             guard try reader.isPresent() else { continue }
-            // The second value's own problems are told before there being two.
-            if seen != 0 { self.isMuted = true }
+            // Errors in a second value take precedence over the error for having two types.
+            if seen != 0 { self.isDiscarding = true }
             seen |= bit
             try self.payload(type, &reader)
         }
-        if seen == 0 { return self.fail(Self.emptyValue, .shape) }
-        if seen.nonzeroBitCount > 1 { self.fail(Self.severalTypes, .shape) }
+        if seen == 0 { return self.recordProblem(Self.emptyValue, .shape) }
+        if seen.nonzeroBitCount > 1 { self.recordProblem(Self.severalTypes, .shape) }
     }
 
     private static func type(_ letter: UInt8) -> AttributeType? {
@@ -162,29 +161,29 @@ struct AttributeReader {
         switch type {
         case .string:
             let text = try reader.text()
-            if !self.isMuted {
+            if !self.isDiscarding {
                 reader.json.withBytes(of: text) { self.writer.string($0) }
             }
         case .number:
             let text = try reader.text()
-            if let number = self.number(text, reader), !self.isMuted {
+            if let number = self.number(text, reader), !self.isDiscarding {
                 self.writer.number(number)
             }
         case .binary:
             let bytes = try self.blob(&reader)
-            if !self.isMuted { self.writer.binary(bytes) }
+            if !self.isDiscarding { self.writer.binary(bytes) }
         case .bool:
             let value = try reader.bool()
-            if !self.isMuted { self.writer.bool(value) }
+            if !self.isDiscarding { self.writer.bool(value) }
         case .null:
             if try reader.bool() {
-                if !self.isMuted { self.writer.null() }
+                if !self.isDiscarding { self.writer.null() }
             } else {
-                self.fail(Self.invalid + "Null attribute value types must have the value of true")
+                self.recordProblem(Self.invalid + "Null attribute value types must have the value of true")
             }
-        case .list: try self.list(&reader)
-        case .map: try self.map(&reader)
-        case .stringSet, .numberSet, .binarySet: try self.set(type, &reader)
+        case .list: try self.readList(&reader)
+        case .map: try self.readMap(&reader)
+        case .stringSet, .numberSet, .binarySet: try self.readSet(type, &reader)
         }
     }
 
@@ -196,7 +195,7 @@ struct AttributeReader {
         } catch {
             var message = error.message
             if error == .malformed { message += ": " + reader.json.string(of: text) }
-            self.fail(message, .number)
+            self.recordProblem(message, .number)
             return nil
         }
     }
@@ -214,31 +213,31 @@ struct AttributeReader {
 
     // MARK: Containers
 
-    private mutating func list(_ reader: inout RequestReader) throws(ServiceError) {
+    private mutating func readList(_ reader: inout RequestReader) throws(ServiceError) {
         try reader.beginArray(.list)
-        self.open { writer throws(ValueError) in try writer.beginList() }
+        self.openContainer { writer throws(ValueError) in try writer.beginList() }
         while try reader.nextElement() { try self.attribute(&reader) }
-        if !self.isMuted { self.writer.endList() }
+        if !self.isDiscarding { self.writer.endList() }
     }
 
-    private mutating func map(_ reader: inout RequestReader) throws(ServiceError) {
+    private mutating func readMap(_ reader: inout RequestReader) throws(ServiceError) {
         try reader.beginObject(Self.mapOfValues)
-        self.open { writer throws(ValueError) in try writer.beginMap() }
+        self.openContainer { writer throws(ValueError) in try writer.beginMap() }
         try self.entries(&reader)
-        guard !self.isMuted else { return }
+        guard !self.isDiscarding else { return }
         do throws(ValueError) {
             try self.writer.endMap()
         } catch {
-            throw reader.duplicate()
+            throw reader.duplicateMemberError()
         }
     }
 
-    private mutating func open(_ body: (inout ValueWriter) throws(ValueError) -> Void) {
-        guard !self.isMuted else { return }
+    private mutating func openContainer(_ body: (inout ValueWriter) throws(ValueError) -> Void) {
+        guard !self.isDiscarding else { return }
         do throws(ValueError) {
             try body(&self.writer)
         } catch {
-            self.fail(
+            self.recordProblem(
                 "Nesting Levels have exceeded supported limits: Attributes in the item have nested "
                     + "levels beyond supported limit",
                 .nesting
@@ -246,53 +245,53 @@ struct AttributeReader {
         }
     }
 
-    private mutating func set(
+    private mutating func readSet(
         _ type: AttributeType,
         _ reader: inout RequestReader
     ) throws(ServiceError) {
         let start = reader.json.offset
         try reader.beginArray(.list)
-        if !self.isMuted { self.writer.beginSet(type) }
+        if !self.isDiscarding { self.writer.beginSet(type) }
         while try reader.nextElement() {
             if try reader.isPresent() {
-                try self.member(type, &reader)
+                try self.readSetMember(type, &reader)
             } else {
-                self.fail(Self.invalid + "A set may not have a null member")
+                self.recordProblem(Self.invalid + "A set may not have a null member")
             }
         }
-        guard !self.isMuted else { return }
+        guard !self.isDiscarding else { return }
         do throws(ValueError) {
             try self.writer.endSet()
         } catch {
-            self.fail(self.setProblem(error, type, start, reader))
+            self.recordProblem(self.invalidSetMessage(error, type, start, reader))
         }
     }
 
-    private mutating func member(
+    private mutating func readSetMember(
         _ type: AttributeType,
         _ reader: inout RequestReader
     ) throws(ServiceError) {
         switch type {
         case .numberSet:
             let text = try reader.text()
-            if let number = self.number(text, reader), !self.isMuted {
+            if let number = self.number(text, reader), !self.isDiscarding {
                 self.writer.member(number)
             }
         case .binarySet:
             let bytes = try self.blob(&reader)
-            if !self.isMuted { self.writer.member(bytes) }
+            if !self.isDiscarding { self.writer.member(bytes) }
         case .stringSet, .string, .number, .binary, .bool, .null, .list, .map:
             let text = try reader.text()
-            if !self.isMuted {
+            if !self.isDiscarding {
                 reader.json.withBytes(of: text) { self.writer.member($0) }
             }
         }
     }
 
-    /// The service's words for a set that is empty or has equal members; each type has its own.
+    /// Returns DynamoDB's type-specific message for an empty set or one with duplicates.
     ///
-    /// The set starts at `start`: its members are read again, because they are shown as sent.
-    private func setProblem(
+    /// It rereads the members from offset `start`, because the message shows them as sent.
+    private func invalidSetMessage(
         _ error: ValueError,
         _ type: AttributeType,
         _ start: Int,
@@ -314,13 +313,13 @@ struct AttributeReader {
             let list = members.map { "\"\($0)\"" }.joined(separator: ", ")
             return Self.invalid + "Input collection [\(list)] contains duplicates."
         }
-        let list = Self.untilTwice(members).map { "\"\($0)\"" }.joined(separator: ",")
+        let list = Self.throughFirstDuplicate(members).map { "\"\($0)\"" }.joined(separator: ",")
         return Self.invalid + "Input collection [\(list)]of type BS contains duplicates."
     }
 
-    /// Of binaries the service tells those before the first that comes again, by their bytes, and
-    /// that one.
-    private static func untilTwice(_ members: [String]) -> [String] {
+    /// Lists binaries as DynamoDB does: those before the first duplicate in byte order, then the
+    /// duplicate.
+    private static func throughFirstDuplicate(_ members: [String]) -> [String] {
         var seen: [[UInt8]: String] = [:]
         for text in members {
             let encoded = Array(text.utf8)

@@ -2,14 +2,14 @@ import DataModel
 import JSON
 
 extension EventPattern {
-    /// - Throws: when the text is no pattern.
+    /// Parses and validates a pattern.
     init(parsing text: String) throws(ServiceError) {
         guard let value = try? JSONValue(parsing: Array(text.utf8)), value.members != nil,
             case .map(let members)? = value.attribute(depth: 0)
         else { throw .invalidTrigger("Invalid filter pattern definition: \(text)") }
         self.init(text, members)
-        if let mistake = self.mistake {
-            throw .invalidTrigger("Invalid filter pattern definition: \(mistake)")
+        if let problem = self.validationError {
+            throw .invalidTrigger("Invalid filter pattern definition: \(problem)")
         }
     }
 }
@@ -17,7 +17,8 @@ extension EventPattern {
 extension JSONValue {
     private static let depthMax = 16
 
-    /// The same in the types of items, where it is not too deep for one.
+    /// Converts the JSON to an attribute value, or returns nil if it is too deep or has an invalid
+    /// number.
     fileprivate func attribute(depth: Int) -> AttributeValue? {
         guard depth < Self.depthMax else { return nil }
         switch self {

@@ -4,7 +4,7 @@ import JSON
 
 /// A name that an expression uses instead of an attribute's: `#n`.
 public struct NameBinding: Equatable, Sendable {
-    /// With its `#`.
+    /// The placeholder, including its `#`.
     public var placeholder: [UInt8]
     public var name: [UInt8]
 
@@ -16,7 +16,7 @@ public struct NameBinding: Equatable, Sendable {
 
 /// A value that expressions use by name: `:v`.
 public struct ValueBinding: Equatable, Sendable {
-    /// With its `:`.
+    /// The placeholder, including its `:`.
     public var placeholder: [UInt8]
     public var value: AttributeValue
 
@@ -33,8 +33,8 @@ public struct ValueBinding: Equatable, Sendable {
 public struct ExpressionBindings: Equatable, Sendable {
     public var names: [NameBinding]?
     public var values: [ValueBinding]?
-    /// The expressions were made of a statement's clauses.
-    public var isOfStatement = false
+    /// Whether the expressions were generated from a PartiQL statement's clauses.
+    public var isFromStatement = false
 
     public init(names: [NameBinding]? = nil, values: [ValueBinding]? = nil) {
         self.names = names
@@ -53,15 +53,15 @@ extension Substitutions {
         try self.init(
             names: bindings.names?.map { (key: $0.placeholder, name: $0.name) },
             values: bindings.values?.map { (key: $0.placeholder, value: $0.value) },
-            isOfStatement: bindings.isOfStatement
+            isPartiQL: bindings.isFromStatement
         )
-        self.areOperatorsCounted = bindings.isOfStatement
+        self.areOperatorsCounted = bindings.isFromStatement
     }
 }
 
 /// Reads `ExpressionAttributeNames` and `ExpressionAttributeValues`.
-enum Bindings {
-    /// Of all values together, as they are written.
+enum BindingsReader {
+    /// The limit on the total JSON size of all values.
     private static let valuesBytesMax = 2 * 1_024 * 1_024
 
     static func names(_ reader: inout RequestReader) throws(ServiceError) -> [NameBinding] {
@@ -75,7 +75,7 @@ enum Bindings {
             }
             names.append(NameBinding(placeholder: placeholder, name: name))
         }
-        guard !self.hasDuplicate(names.map(\.placeholder)) else { throw reader.duplicate() }
+        guard !self.hasDuplicate(names.map(\.placeholder)) else { throw reader.duplicateMemberError() }
         return names
     }
 
@@ -91,12 +91,12 @@ enum Bindings {
             let placeholder = reader.json.bytes(of: name)
             if let value = try attributes.value(&reader) {
                 values.append(ValueBinding(placeholder: placeholder, value: value))
-            } else if let fault = attributes.problem {
-                problem = problem ?? fault.error(of: placeholder, reader.style)
+            } else if let violation = attributes.problem {
+                problem = problem ?? violation.error(of: placeholder, reader.style)
                 attributes.clear()
             }
         }
-        guard !self.hasDuplicate(values.map(\.placeholder)) else { throw reader.duplicate() }
+        guard !self.hasDuplicate(values.map(\.placeholder)) else { throw reader.duplicateMemberError() }
         if reader.json.offset - start > self.valuesBytesMax {
             problem = reader.style.error("ExpressionAttributeValues exceeds max size")
         }

@@ -1,10 +1,10 @@
 /// The order in which the service lists names that it keeps in a set: that of a Java `HashSet`.
 enum HashSetOrder {
-    /// The names, each once.
+    /// Returns the distinct names in `HashSet` iteration order.
     static func sorted(_ names: [String]) -> [String] {
         var seen: Set<[UInt8]> = []
         let unique = names.filter { seen.insert(Array($0.utf8)).inserted }
-        // A set has grown once it is three quarters full.
+        // A `HashSet` doubles when it is more than three quarters full.
         var buckets: UInt32 = 16
         while unique.count * 4 > Int(buckets) * 3 { buckets *= 2 }
         let placed = unique.enumerated().map { position, name in

@@ -2,25 +2,25 @@ import DataModel
 import HTTP
 
 /// A key attribute's name and type, as `AttributeDefinitions` has it.
-struct NamedType {
+struct KeyAttributeDefinition {
     var name: String
     var type: ScalarKeyType
 
     /// `AttributeDefinitions`; nil when the request has none.
-    static func all(_ tree: RequestTree) -> [NamedType]? {
-        let types = ChoiceTable<ScalarKeyType>([
+    static func parseAll(_ tree: RequestTree) -> [KeyAttributeDefinition]? {
+        let types = EnumNameTable<ScalarKeyType>([
             ("B", .binary), ("N", .number), ("S", .string),
         ])
         return tree.structures("AttributeDefinitions")?.compactMap { tree in
             guard let name = tree.string("AttributeName"),
                 let type = tree.choice("AttributeType", of: types)
             else { return nil }
-            return NamedType(name: name, type: type)
+            return KeyAttributeDefinition(name: name, type: type)
         }
     }
 
-    /// No attribute is defined twice, not even alike.
-    static func checkDistinct(_ definitions: [NamedType]) throws(ServiceError) {
+    /// Rejects an attribute that is defined twice, even with the same type.
+    static func checkDistinct(_ definitions: [KeyAttributeDefinition]) throws(ServiceError) {
         var seen: Set<[UInt8]> = []
         for definition in definitions where !seen.insert(Array(definition.name.utf8)).inserted {
             throw .validation("Attribute Name is duplicated: \(definition.name)")
@@ -33,7 +33,7 @@ struct KeyElement {
     var name: String
     var isPartitionKey: Bool
 
-    static func all(_ tree: RequestTree) -> [KeyElement] {
+    static func parseAll(_ tree: RequestTree) -> [KeyElement] {
         (tree.structures("KeySchema") ?? []).compactMap { tree in
             guard let name = tree.string("AttributeName"), let type = tree.string("KeyType") else {
                 return nil
@@ -42,8 +42,8 @@ struct KeyElement {
         }
     }
 
-    /// Every attribute of a key is defined.
-    static func check(_ keys: [KeyElement], _ definitions: [NamedType]) throws(ServiceError) {
+    /// Rejects key attributes that have no definition.
+    static func checkDefined(_ keys: [KeyElement], in definitions: [KeyAttributeDefinition]) throws(ServiceError) {
         let isDefined = keys.allSatisfy { key in
             definitions.contains { $0.name.utf8.elementsEqual(key.name.utf8) }
         }
@@ -57,19 +57,19 @@ struct KeyElement {
     }
 
     /// The attribute with its type.
-    private func attribute(_ definitions: [NamedType]) -> KeyAttribute {
+    private func attribute(_ definitions: [KeyAttributeDefinition]) -> KeyAttribute {
         guard
             let found = definitions.first(where: { $0.name.utf8.elementsEqual(self.name.utf8) })
         else { preconditionFailure("every key attribute is defined") }
         return KeyAttribute(name: Array(found.name.utf8), type: found.type)
     }
 
-    /// The key's attributes in two lists, each of up to four.
+    /// Validates a key schema and splits it into up to four partition and four sort attributes.
     static func indexKeys(
         _ elements: [KeyElement],
-        _ definitions: [NamedType]
+        _ definitions: [KeyAttributeDefinition]
     ) throws(ServiceError) -> IndexKeys {
-        try self.check(elements, definitions)
+        try self.checkDefined(elements, in: definitions)
         let names = elements.map { Array($0.name.utf8) }
         for position in names.indices.dropFirst() where names[..<position].contains(names[position])
         {
@@ -107,8 +107,8 @@ struct KeyElement {
         return keys
     }
 
-    /// Refuses a second partition key where there can be one.
-    static func checkSecond(_ elements: [KeyElement]) throws(ServiceError) {
+    /// Rejects a second partition key attribute where only one is allowed.
+    static func checkSecondIsSortKey(_ elements: [KeyElement]) throws(ServiceError) {
         guard elements.count < 2 || !elements[1].isPartitionKey else {
             throw .validation(
                 "Invalid KeySchema: The second KeySchemaElement is not a RANGE key type"
@@ -128,13 +128,13 @@ struct IndexParameters {
     init(_ tree: RequestTree) {
         let projection = tree.structure("Projection")
         self.name = tree.string("IndexName") ?? ""
-        self.keys = KeyElement.all(tree)
+        self.keys = KeyElement.parseAll(tree)
         self.projectionType = projection?.string("ProjectionType")
         self.nonKeys = projection?.strings("NonKeyAttributes")
         self.capacity = CapacityParameters(tree)
     }
 
-    /// What entries hold; names are kept in order, as the service shows them.
+    /// Validates the projection, sorting its attribute names as DynamoDB does.
     func projection() throws(ServiceError) -> IndexProjection {
         switch (self.projectionType, self.nonKeys) {
         case (nil, _): throw .invalid("Unknown ProjectionType: null")
@@ -155,8 +155,8 @@ struct IndexParameters {
         }
     }
 
-    /// The index as partitions need it.
-    func definition(_ definitions: [NamedType]) throws(ServiceError) -> IndexDefinition {
+    /// Returns the validated index definition.
+    func definition(_ definitions: [KeyAttributeDefinition]) throws(ServiceError) -> IndexDefinition {
         let keys = try KeyElement.indexKeys(self.keys, definitions)
         return IndexDefinition(name: self.name, keys: keys, projection: try self.projection())
     }
@@ -197,28 +197,28 @@ struct CapacityParameters {
             read == nil && write == nil
             ? nil
             : WarmThroughput(
-                // Nothing is less than one unit that was asked for; zero stands for not asked.
+                // Clamp requested values to at least 1, because zero represents an omitted value.
                 readUnits: read.map { UInt64(max(1, $0)) } ?? 0,
                 writeUnits: write.map { UInt64(max(1, $0)) } ?? 0
             )
     }
 
-    /// Refuses bounds that are none; an existing one is taken away by -1.
-    func checkBounds(of place: String, canClear: Bool) throws(ServiceError) {
+    /// Rejects nonpositive on-demand limits, except -1 to remove a limit if `canClear`.
+    func checkOnDemandLimits(of owner: String, canClear: Bool) throws(ServiceError) {
         for bound in self.bounds where bound.units < 1 && !(canClear && bound.units == -1) {
             throw .invalid(
-                "Requested \(bound.name) for OnDemandThroughput for \(place) is outside of valid "
+                "Requested \(bound.name) for OnDemandThroughput for \(owner) is outside of valid "
                     + "range"
             )
         }
     }
 
-    /// Refuses bounds on requests where throughput is provisioned.
-    func checkMode(_ mode: BillingMode, index: String? = nil) throws(ServiceError) {
+    /// Rejects on-demand limits in provisioned mode.
+    func checkBillingMode(_ mode: BillingMode, index: String? = nil) throws(ServiceError) {
         guard mode == .provisioned, let bound = self.bounds.first else { return }
-        let place = index.map { " for index: \($0)" } ?? ""
+        let owner = index.map { " for index: \($0)" } ?? ""
         throw .invalid(
-            "\(bound.name) for OnDemandThroughput\(place) cannot be specified when table "
+            "\(bound.name) for OnDemandThroughput\(owner) cannot be specified when table "
                 + "BillingMode is PROVISIONED."
         )
     }
@@ -227,9 +227,9 @@ struct CapacityParameters {
         "initial throughput for OnDemand. See: https://docs.aws.amazon.com/amazondynamodb/latest/"
         + "developerguide/on-demand-capacity-mode.html#on-demand-capacity-mode-initial"
 
-    /// Refuses less warm throughput than a new table or index has anyway.
-    func checkWarm(
-        of place: String,
+    /// Rejects warm throughput below the default of a new table or index.
+    func checkWarmThroughput(
+        of owner: String,
         _ mode: BillingMode,
         _ provisioned: ProvisionedThroughput
     ) throws(ServiceError) {
@@ -244,7 +244,7 @@ struct CapacityParameters {
             ("WriteUnitsPerSecond", "WriteCapacityUnits", warm.writeUnits, least.writeUnits),
         ] where units < least && units > 0 {
             throw .invalid(
-                "Requested \(name) for WarmThroughput for \(place) is lower than "
+                "Requested \(name) for WarmThroughput for \(owner) is lower than "
                     + (isOnDemand ? Self.initial : "\(capacity) of ProvisionedThroughput")
             )
         }
@@ -269,7 +269,7 @@ struct CapacityParameters {
                     ?? "ReadCapacityUnits and WriteCapacityUnits must both be specified when "
                     + "BillingMode is PROVISIONED"
             )
-        case (.provisioned, let throughput?): return try throughput.checked()
+        case (.provisioned, let throughput?): return try throughput.validated()
         }
     }
 }
@@ -297,7 +297,7 @@ struct IndexListParameters {
     /// Checks the indexes against each other and the table's key, and adds them.
     func add(
         to request: inout CreateTableRequest,
-        _ definitions: [NamedType],
+        _ definitions: [KeyAttributeDefinition],
         vectors: [IndexDefinition]
     ) throws(ServiceError) {
         if let member = self.emptyList {
@@ -316,10 +316,10 @@ struct IndexListParameters {
             )
         }
         for index in self.locals {
-            request.locals.append(try Self.local(index, request.schema, definitions))
+            request.locals.append(try Self.localIndex(index, request.schema, definitions))
         }
         for index in self.globals {
-            request.globals.append(try Self.global(index, request.billingMode, definitions))
+            request.globals.append(try Self.globalIndex(index, request.billingMode, definitions))
         }
         request.globals += vectors.map { IndexRecord(definition: $0) }
         let all = request.locals + request.globals.map(\.definition)
@@ -331,16 +331,16 @@ struct IndexListParameters {
         try all.checkProjections()
     }
 
-    private static func global(
+    private static func globalIndex(
         _ index: IndexParameters,
         _ mode: BillingMode,
-        _ definitions: [NamedType]
+        _ definitions: [KeyAttributeDefinition]
     ) throws(ServiceError) -> IndexRecord {
         let definition = try index.definition(definitions)
         let throughput = try index.capacity.provisioned(mode, index: index.name)
-        try index.capacity.checkMode(mode, index: index.name)
-        try index.capacity.checkBounds(of: "index : \(index.name)", canClear: false)
-        try index.capacity.checkWarm(of: "index \(index.name)", mode, throughput)
+        try index.capacity.checkBillingMode(mode, index: index.name)
+        try index.capacity.checkOnDemandLimits(of: "index : \(index.name)", canClear: false)
+        try index.capacity.checkWarmThroughput(of: "index \(index.name)", mode, throughput)
         return IndexRecord(
             definition: definition,
             throughput: throughput,
@@ -349,10 +349,10 @@ struct IndexListParameters {
         )
     }
 
-    private static func local(
+    private static func localIndex(
         _ index: IndexParameters,
         _ table: KeySchema,
-        _ definitions: [NamedType]
+        _ definitions: [KeyAttributeDefinition]
     ) throws(ServiceError) -> IndexDefinition {
         guard table.sortKey != nil else {
             throw .invalid(
@@ -360,7 +360,7 @@ struct IndexListParameters {
                     + "LocalSecondaryIndex"
             )
         }
-        try KeyElement.checkSecond(index.keys)
+        try KeyElement.checkSecondIsSortKey(index.keys)
         let keys = try KeyElement.indexKeys(index.keys, definitions)
         guard keys.sort.count == 1 else {
             throw .invalid("Index KeySchema does not have a range key for index: \(index.name)")

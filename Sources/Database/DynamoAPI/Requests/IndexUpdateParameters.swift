@@ -24,27 +24,27 @@ struct IndexUpdateParameters {
         self.vectorEntries = tree.structures("VectorIndexUpdates") ?? []
     }
 
-    /// An empty list counts as no change, but may not stand beside one.
+    /// Whether no index update is listed; an empty list is an error only beside another change.
     var isEmpty: Bool { (self.entries?.isEmpty ?? true) && self.vectorEntries.isEmpty }
 
-    /// Whether an index is made or taken away.
+    /// Whether an index is created or deleted.
     var changesIndexes: Bool {
         self.createsIndexes || !self.vectorEntries.isEmpty
             || (self.entries ?? []).contains { $0.has("Delete") }
     }
 
-    /// Whether an index is made.
+    /// Whether a global secondary index is created.
     var createsIndexes: Bool { (self.entries ?? []).contains { $0.has("Create") } }
 
-    /// The updates; the attributes of a new index's key are those of this request.
-    func updates(_ definitions: [NamedType]?) throws(ServiceError) -> [IndexUpdate] {
+    /// Validates the updates; a new index's key attributes must be defined in this request.
+    func updates(_ definitions: [KeyAttributeDefinition]?) throws(ServiceError) -> [IndexUpdate] {
         guard self.entries?.isEmpty != true else {
             throw .invalid("List of GlobalSecondaryIndexUpdates is empty")
         }
         var all: [Update] = []
         var indexes: Set<String> = []
         for entry in self.entries ?? [] {
-            let update = try Self.update(entry)
+            let update = try Self.parseUpdate(entry)
             guard indexes.insert(update.index).inserted else {
                 throw .invalid(
                     "Only one global secondary index update per index is allowed simultaneously. "
@@ -56,13 +56,13 @@ struct IndexUpdateParameters {
         var updates: [IndexUpdate] = []
         for update in all {
             switch update {
-            case .create(let index): updates.append(.create(try Self.created(index, definitions)))
+            case .create(let index): updates.append(.create(try Self.newIndex(index, definitions)))
             case .update(let index, let capacity):
                 try Self.check(capacity, of: index)
                 updates.append(
                     .update(
                         index,
-                        try capacity.throughput?.checked(),
+                        try capacity.throughput?.validated(),
                         capacity.onDemand,
                         capacity.warm
                     )
@@ -77,7 +77,7 @@ struct IndexUpdateParameters {
         return updates
     }
 
-    private static func update(_ entry: RequestTree) throws(ServiceError) -> Update {
+    private static func parseUpdate(_ entry: RequestTree) throws(ServiceError) -> Update {
         var found: [Update] = []
         if let update = entry.structure("Update") {
             found.append(.update(update.string("IndexName") ?? "", CapacityParameters(update)))
@@ -111,21 +111,21 @@ struct IndexUpdateParameters {
                     + "WriteUnitsPerSecond specified for index: \(index)"
             )
         }
-        try capacity.checkBounds(of: "index : \(index)", canClear: true)
+        try capacity.checkOnDemandLimits(of: "index : \(index)", canClear: true)
     }
 
-    private static func created(
+    private static func newIndex(
         _ index: IndexParameters,
-        _ definitions: [NamedType]?
+        _ definitions: [KeyAttributeDefinition]?
     ) throws(ServiceError) -> IndexRecord {
         guard let definitions, !definitions.isEmpty else {
             throw .invalid("AttributeDefinitions is not specified for index: " + index.name)
         }
         let definition = try index.definition(definitions)
-        try index.capacity.checkBounds(of: "index : \(index.name)", canClear: false)
+        try index.capacity.checkOnDemandLimits(of: "index : \(index.name)", canClear: false)
         return IndexRecord(
             definition: definition,
-            throughput: try index.capacity.throughput?.checked() ?? .none,
+            throughput: try index.capacity.throughput?.validated() ?? .none,
             onDemand: index.capacity.onDemand,
             warm: index.capacity.warm
         )

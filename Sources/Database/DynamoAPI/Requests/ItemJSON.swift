@@ -1,9 +1,9 @@
 public import DataModel
 public import JSON
 
-/// Reads items that come in files, by the rules and in the words of those that come in requests.
+/// Parses DynamoDB JSON items from files, with the same rules and messages as for requests.
 public enum ItemJSON {
-    /// The item that all of `bytes` spell: `{"name": {"S": "text"}, …}`.
+    /// Parses `bytes` as exactly one item: `{"name": {"S": "text"}, …}`.
     public static func read(_ bytes: [UInt8]) throws(ServiceError) -> Item {
         try bytes.withUnsafeBufferPointer { (buffer) throws(ServiceError) -> Item in
             var json = JSONReader(buffer)
@@ -14,10 +14,10 @@ public enum ItemJSON {
         }
     }
 
-    /// The item that comes next.
+    /// Reads the next item.
     ///
-    /// - Throws: a validation error for an item that was read to its end and breaks a rule; a
-    ///   serialization error for what is no item at all.
+    /// - Throws: A validation error if a completely read item violates a rule, or a serialization
+    ///   error if the input is malformed.
     public static func read(_ json: inout JSONReader) throws(ServiceError) -> Item {
         var reader = RequestReader(json)
         defer { json = reader.json }

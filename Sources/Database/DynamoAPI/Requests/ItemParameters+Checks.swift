@@ -2,10 +2,10 @@ import DataModel
 import Expressions
 import HTTP
 
-/// What the members of a request must satisfy together, in the service's order and words.
+/// Validation across request members, with DynamoDB's order of checks and its messages.
 extension ItemParameters {
-    /// What the model's constraints yield: the enumerations, translated.
-    struct Checked {
+    /// The validated table name and enumeration values of a read.
+    struct ValidatedRead {
         var table = ""
         var consumedCapacity: ReturnConsumedCapacity = .none
         var select: Select?
@@ -17,73 +17,73 @@ extension ItemParameters {
     func checkRead(
         requiresKey: Bool = false,
         isQuery: Bool = false
-    ) throws(ServiceError) -> Checked {
-        try Constraints.checkTableLength(self.table)
-        var constraints = Constraints()
-        var checked = Checked()
+    ) throws(ServiceError) -> ValidatedRead {
+        try ConstraintValidator.checkTableLength(self.table)
+        var constraints = ConstraintValidator()
+        var checked = ValidatedRead()
         checked.consumedCapacity =
             constraints.choice(
                 self.consumedCapacity,
-                of: Choices.consumedCapacity,
+                of: APIEnums.consumedCapacity,
                 at: "returnConsumedCapacity"
             ) ?? .none
         if let names = self.legacy?.attributesToGet, names.isEmpty {
-            let rule = Constraints.lengthAtLeast + "1"
+            let rule = ConstraintValidator.lengthAtLeast + "1"
             if isQuery {
-                constraints.violate(hidden: "AttributesToGet", rule)
+                constraints.addViolation(member: "AttributesToGet", rule)
             } else {
-                constraints.violate("[]", at: "attributesToGet", rule)
+                constraints.addViolation("[]", at: "attributesToGet", rule)
             }
         }
-        constraints.notNull(self.table != nil, at: "tableName")
-        constraints.name(self.table, at: "tableName")
-        constraints.name(self.index, at: "indexName")
-        if requiresKey { constraints.notNull(self.present.contains(.key), at: "key") }
-        // Beside expressions it does not belong at all, which is told later.
+        constraints.checkNotNull(self.table != nil, at: "tableName")
+        constraints.checkName(self.table, at: "tableName")
+        constraints.checkName(self.index, at: "indexName")
+        if requiresKey { constraints.checkNotNull(self.present.contains(.key), at: "key") }
+        // `ConditionalOperator` is invalid with expressions, which a later check reports.
         if let legacy = self.legacy, legacy.conditionalOperator != nil,
             self.present.isDisjoint(with: Self.readExpressions)
         {
-            try constraints.check()
+            try constraints.throwIfViolated()
             try legacy.checkReadOperator()
         }
-        checked.select = constraints.choice(self.select, of: Choices.select, at: "select")
+        checked.select = constraints.choice(self.select, of: APIEnums.select, at: "select")
         if let legacy = self.legacy {
             legacy.check(&constraints)
             let path = self.present.contains(.scanFilter) ? "scanFilter" : "queryFilter"
             legacy.checkConditions(filterAt: path, &constraints)
         }
-        constraints.value(self.totalSegments, in: 1...Int.max, at: "totalSegments")
+        constraints.checkRange(self.totalSegments, in: 1...Int.max, at: "totalSegments")
         if let count = self.totalSegments, count > 1_000_000 {
-            constraints.violate(hidden: "TotalSegments", Constraints.valueAtMost + "1000000")
+            constraints.addViolation(member: "TotalSegments", ConstraintValidator.valueAtMost + "1000000")
         }
-        constraints.value(self.segment, in: 0...999_999, at: "segment")
+        constraints.checkRange(self.segment, in: 0...999_999, at: "segment")
         checked.table = self.table ?? ""
-        try constraints.check()
+        try constraints.throwIfViolated()
         return checked
     }
 
-    /// A Query tells of its limit without showing it; a Scan shows it.
+    /// Validates `Limit`; the error shows the value for Scan but not for Query.
     func checkLimit(isQuery: Bool) throws(ServiceError) {
         guard let limit = self.limit, limit < 1 else { return }
-        var constraints = Constraints()
-        let rule = Constraints.valueAtLeast + "1"
+        var constraints = ConstraintValidator()
+        let rule = ConstraintValidator.valueAtLeast + "1"
         if isQuery {
-            constraints.violate(hidden: "Limit", rule)
+            constraints.addViolation(member: "Limit", rule)
         } else {
-            constraints.violate(String(limit), at: "limit", rule)
+            constraints.addViolation(String(limit), at: "limit", rule)
         }
-        try constraints.check()
+        try constraints.throwIfViolated()
     }
 
     // MARK: Expressions
 
-    func checkMixture(
-        _ expressions: [ItemParameter],
-        _ legacy: [ItemParameter]
+    func checkCombination(
+        expressions: [ItemParameter],
+        legacy: [ItemParameter]
     ) throws(ServiceError) {
         let used = expressions.filter(self.present.contains)
         var old = legacy.filter(self.present.contains)
-        // KeyConditions goes with the other expressions of a Query, though not with its own.
+        // `KeyConditions` may be combined with any expression except `KeyConditionExpression`.
         if !self.present.contains(.keyConditionExpression) {
             old.removeAll { $0 == .keyConditions }
         }
@@ -117,7 +117,7 @@ extension ItemParameters {
         parameters.map { "\($0.name)" }.joined(separator: separator)
     }
 
-    /// Refuses values that cannot be; of names that cannot be is told before.
+    /// Rejects invalid expression values, but reports invalid names first.
     func checkValues() throws(ServiceError) {
         guard let problem = self.valuesProblem else { return }
         do throws(ExpressionError) {
@@ -134,7 +134,7 @@ extension ItemParameters {
         }
     }
 
-    /// Checks what `Select` asks for against the projection.
+    /// Checks that `Select` is compatible with the projection.
     func checkSelect(_ select: Select?) throws(ServiceError) {
         let projection: String? =
             if self.projection != nil { "ProjectionExpression" } else {
@@ -143,7 +143,7 @@ extension ItemParameters {
         let wanted: String
         switch select {
         case .specificAttributes where projection == nil:
-            throw .counted(
+            throw .singleViolation(
                 "Must specify the AttributesToGet or ProjectionExpression when choosing to get "
                     + "SPECIFIC_ATTRIBUTES"
             )
@@ -153,11 +153,11 @@ extension ItemParameters {
         case .count: wanted = "only the Count"
         }
         if let projection {
-            throw .counted("Cannot specify the \(projection) when choosing to get \(wanted)")
+            throw .singleViolation("Cannot specify the \(projection) when choosing to get \(wanted)")
         }
         if select == .allProjectedAttributes, self.index == nil {
-            // The service says so of a Scan too.
-            throw .counted(
+            // DynamoDB uses this message for Scan too.
+            throw .singleViolation(
                 "ALL_PROJECTED_ATTRIBUTES can be used only when Querying using an IndexName"
             )
         }

@@ -9,11 +9,11 @@ enum ItemParameter: UInt8, CaseIterable {
     case returnValues, returnValuesOnConditionCheckFailure, returnConsumedCapacity
     case returnItemCollectionMetrics, select, limit, segment, totalSegments
     case consistentRead, scanIndexForward
-    // What expressions replaced.
+    // The legacy parameters that predate expressions.
     case expected, conditionalOperator, attributeUpdates, keyConditions, queryFilter, scanFilter
     case attributesToGet
 
-    /// In the order of the cases.
+    /// The JSON names, in case order.
     private static let names: [StaticString] = [
         "TableName", "IndexName", "Item", "Key", "ExclusiveStartKey", "ConditionExpression",
         "UpdateExpression", "ProjectionExpression", "FilterExpression", "KeyConditionExpression",
@@ -26,7 +26,7 @@ enum ItemParameter: UInt8, CaseIterable {
 
     var name: StaticString { Self.names[Int(self.rawValue)] }
 
-    /// By the length of the name, which leaves three candidates at most.
+    /// The parameters indexed by name length, which narrows a lookup to a few candidates.
     private static let byLength: [[ItemParameter]] = {
         var table: [[ItemParameter]] = []
         for parameter in Self.allCases {
@@ -72,16 +72,16 @@ struct ItemParameterSet: OptionSet {
 /// The members of one request on items, typed but not yet checked against each other.
 struct ItemParameters {
     let style: ValidationStyle
-    /// Which members were there.
+    /// The members that the request contains.
     private(set) var present = ItemParameterSet(rawValue: 0)
     var table: String?
     var index: String?
     var item: Item?
-    var itemProblem: AttributeProblem?
+    var itemProblem: AttributeViolation?
     var key: Item?
-    var keyProblem: AttributeProblem?
+    var keyProblem: AttributeViolation?
     var startKey: Item?
-    var startKeyProblem: AttributeProblem?
+    var startKeyProblem: AttributeViolation?
     var condition: [UInt8]?
     var update: [UInt8]?
     var projection: [UInt8]?
@@ -100,14 +100,14 @@ struct ItemParameters {
     var totalSegments: Int?
     var consistentRead = false
     var scansForward = true
-    /// What expressions replaced, apart: most requests have none of it.
+    /// The legacy parameters, stored separately because most requests have none.
     var legacy: LegacyParameters?
 
     /// Reads an object's members; those that the operation does not have are only skipped.
     init(
         _ reader: inout RequestReader,
         accepting accepted: ItemParameterSet,
-        _ expected: JSONExpectation
+        _ expected: ExpectedJSONType
     ) throws(ServiceError) {
         self.style = reader.style
         try reader.beginObject(expected)
@@ -118,15 +118,15 @@ struct ItemParameters {
                 try reader.skip()
                 continue
             }
-            guard !self.present.contains(parameter) else { throw reader.duplicate() }
+            guard !self.present.contains(parameter) else { throw reader.duplicateMemberError() }
             self.present.insert(parameter)
             try self.read(parameter, &reader)
         }
     }
 
-    /// Reads a whole request.
+    /// Reads a complete request body.
     init(
-        whole shape: String,
+        request shape: String,
         _ reader: inout RequestReader,
         _ accepted: ItemParameterSet,
         _ style: ValidationStyle = .plain
@@ -147,8 +147,8 @@ struct ItemParameters {
                 self.table = text
                 return
             }
-            reader.arns.note(text)
-            // Of a transaction it is looked at later, with its other members.
+            reader.arns.record(text)
+            // A transaction validates the ARN later, with its other members.
             guard self.style != .uncounted else {
                 if TableARNError(text, in: reader.region) == .otherAccount { throw .otherAccount }
                 self.table = text
@@ -166,9 +166,9 @@ struct ItemParameters {
         case .projectionExpression: self.projection = try reader.bytes()
         case .filterExpression: self.filter = try reader.bytes()
         case .keyConditionExpression: self.keyCondition = try reader.bytes()
-        case .expressionAttributeNames: self.names = try Bindings.names(&reader)
+        case .expressionAttributeNames: self.names = try BindingsReader.names(&reader)
         case .expressionAttributeValues:
-            (self.values, self.valuesProblem) = try Bindings.values(&reader)
+            (self.values, self.valuesProblem) = try BindingsReader.values(&reader)
         case .returnValues: self.returnValues = try reader.string()
         case .returnValuesOnConditionCheckFailure:
             self.onConditionFailure = try reader.string()
@@ -199,23 +199,23 @@ struct ItemParameters {
         expected.insert(.tableName)
         expected.insert(subject)
         if self.present.contains(.consistentRead) { expected.insert(.consistentRead) }
-        guard self.present == expected, let table = self.table, RequestedTable.isGood(table)
+        guard self.present == expected, let table = self.table, RequestedTable.isValidName(table)
         else { return nil }
         return table
     }
 
-    /// Checks that expressions, their bindings and the older members go together.
+    /// Checks that expressions, their bindings and legacy parameters are compatible.
     func checkExpressions(
         _ expressions: [ItemParameter],
         legacy: [ItemParameter]
     ) throws(ServiceError) {
-        // Most requests bind nothing and have nothing of the older kind.
-        if !self.present.isDisjoint(with: Self.mayNotFit) {
-            try self.checkMixture(expressions, legacy)
+        // Fast path: most requests have neither bindings nor legacy parameters.
+        if !self.present.isDisjoint(with: Self.conflictCandidates) {
+            try self.checkCombination(expressions: expressions, legacy: legacy)
         }
     }
 
-    private static let mayNotFit = ItemParameterSet([
+    private static let conflictCandidates = ItemParameterSet([
         .expressionAttributeNames, .expressionAttributeValues, .expected, .conditionalOperator,
         .attributeUpdates, .keyConditions, .queryFilter, .scanFilter, .attributesToGet,
     ])
@@ -235,7 +235,7 @@ struct ItemParameters {
     static func attributes(
         _ reader: inout RequestReader,
         areKey: Bool = false
-    ) throws(ServiceError) -> (Item?, AttributeProblem?) {
+    ) throws(ServiceError) -> (Item?, AttributeViolation?) {
         // Packed attributes are shorter than their JSON, so most items never grow their buffer.
         let capacity = min(reader.json.remainingCount, areKey ? 128 : 2_048)
         var attributes = AttributeReader(reserving: capacity, reader.style)

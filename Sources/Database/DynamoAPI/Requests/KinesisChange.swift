@@ -1,10 +1,10 @@
 import JSON
 
-/// What a request does to a table's Kinesis destination.
+/// A change to a table's Kinesis destination.
 public enum KinesisChange: Equatable, Sendable {
     case enable(KinesisDestination.Precision?)
     case update(KinesisDestination.Precision?)
-    /// The response repeats the precision.
+    /// Disables the destination; the response echoes the precision.
     case disable(KinesisDestination.Precision?)
 }
 
@@ -12,7 +12,7 @@ extension RequestTree {
     func kinesisPrecision(_ settings: String) -> KinesisDestination.Precision? {
         self.structure(settings)?.choice(
             "ApproximateCreationDateTimePrecision",
-            of: Choices.precision
+            of: APIEnums.precision
         )
     }
 
@@ -29,7 +29,7 @@ extension OperationResponse {
         _ status: KinesisDestination.Status,
         _ precision: KinesisDestination.Precision?
     ) -> OperationResponse {
-        .written { writer in
+        .preencoded { writer in
             writer.member("TableName", table)
             writer.member("StreamArn", destination.stream)
             writer.member("DestinationStatus", status.name)
@@ -48,7 +48,7 @@ extension JSONWriter {
     mutating func write(_ precision: KinesisDestination.Precision) {
         self.member(
             "ApproximateCreationDateTimePrecision",
-            Choices.precision.name(of: precision)
+            APIEnums.precision.name(of: precision)
         )
     }
 }

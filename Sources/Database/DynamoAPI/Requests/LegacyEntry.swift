@@ -7,23 +7,23 @@ import JSON
 struct LegacyEntry {
     var attribute: [UInt8] = []
     var comparison: String?
-    /// Of an update.
+    /// The `Action` of an `AttributeUpdates` entry.
     var action: String?
-    /// Nil without `AttributeValueList`.
+    /// The `AttributeValueList`, if present.
     var list: [AttributeValue]?
     var value: AttributeValue?
     var exists: Bool?
     /// The first bad value.
-    var problem: AttributeProblem?
+    var problem: AttributeViolation?
 
-    /// Reads a map of them; `shape` is `Condition`, `ExpectedAttributeValue` or
+    /// Reads a map of entries of shape `Condition`, `ExpectedAttributeValue` or
     /// `AttributeValueUpdate`.
     static func read(
         _ reader: inout RequestReader,
         _ shape: String
     ) throws(ServiceError) -> [LegacyEntry] {
         var found: [LegacyEntry] = []
-        try reader.beginObject(.map(of: JSONMismatch.namespace + shape))
+        try reader.beginObject(.map(of: JSONTypeMismatch.namespace + shape))
         while let name = try reader.nextMember() {
             var entry = LegacyEntry()
             entry.attribute = reader.json.bytes(of: name)
@@ -33,7 +33,7 @@ struct LegacyEntry {
             try entry.readMembers(&reader, shape)
             found.append(entry)
         }
-        guard !Bindings.hasDuplicate(found.map(\.attribute)) else { throw reader.duplicate() }
+        guard !BindingsReader.hasDuplicate(found.map(\.attribute)) else { throw reader.duplicateMemberError() }
         return found
     }
 
@@ -48,7 +48,7 @@ struct LegacyEntry {
             if isUpdate, reader.json.isText(name, "Action") {
                 self.action = try reader.string()
             } else if isUpdate, reader.json.isText(name, "Value") {
-                // Of several the last one counts.
+                // If `Value` is repeated, the last one wins.
                 self.problem = nil
                 self.value = try self.readValue(&reader, isMember: true)
             } else if isUpdate {
@@ -86,18 +86,18 @@ struct LegacyEntry {
         return value ?? (attributes.problem == nil ? nil : .null)
     }
 
-    /// What the model asks of each entry: its operator.
+    /// Validates each entry's comparison operator against the model.
     static func check(
         _ entries: [LegacyEntry]?,
         at path: String,
         requiresOperator: Bool,
-        _ constraints: inout Constraints
+        _ constraints: inout ConstraintValidator
     ) {
         for entry in entries ?? [] {
             let name = String(decoding: entry.attribute, as: UTF8.self)
             let member = "\(path).\(name).member.comparisonOperator"
-            if requiresOperator { constraints.notNull(entry.comparison != nil, at: member) }
-            _ = constraints.choice(entry.comparison, of: Choices.comparison, at: member)
+            if requiresOperator { constraints.checkNotNull(entry.comparison != nil, at: member) }
+            _ = constraints.choice(entry.comparison, of: APIEnums.comparison, at: member)
         }
     }
 
@@ -151,7 +151,7 @@ struct LegacyEntry {
         _ values: [AttributeValue],
         _ style: ValidationStyle
     ) throws(ServiceError) -> LegacyCondition {
-        guard let comparison = Choices.comparison[self.comparison] else {
+        guard let comparison = APIEnums.comparison[self.comparison] else {
             preconditionFailure("the operator was checked")
         }
         let condition = LegacyCondition(
@@ -170,21 +170,21 @@ struct LegacyEntry {
 
 /// Updates.
 extension LegacyEntry {
-    static func check(updates entries: [LegacyEntry]?, _ constraints: inout Constraints) {
+    static func check(updates entries: [LegacyEntry]?, _ constraints: inout ConstraintValidator) {
         for entry in entries ?? [] {
             let name = String(decoding: entry.attribute, as: UTF8.self)
             _ = constraints.choice(
                 entry.action,
-                of: Choices.updateAction,
+                of: APIEnums.updateAction,
                 at: "attributeUpdates.\(name).member.action"
             )
         }
     }
 
-    /// The update; without an action, a value is put.
+    /// Returns the validated update, whose action defaults to PUT.
     func update(_ style: ValidationStyle) throws(ServiceError) -> LegacyUpdate {
         if let problem = self.problem { throw problem.error(style) }
-        let action = Choices.updateAction[self.action] ?? .put
+        let action = APIEnums.updateAction[self.action] ?? .put
         let update = LegacyUpdate(attribute: self.attribute, action: action, value: self.value)
         do throws(ExpressionError) {
             try update.check()

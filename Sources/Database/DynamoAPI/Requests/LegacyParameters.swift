@@ -2,7 +2,7 @@ import DataModel
 import Expressions
 import HTTP
 
-/// The members of one request that expressions replaced, typed but not yet checked.
+/// A request's legacy (pre-expression) parameters, parsed but not yet validated.
 final class LegacyParameters {
     private(set) var expected: [LegacyEntry]?
     private(set) var conditionalOperator: String?
@@ -26,21 +26,21 @@ final class LegacyParameters {
         }
     }
 
-    /// The set is the service's own slip: the values are AND and OR.
+    /// DynamoDB's message, which mistakenly lists ALL instead of AND.
     private static let badOperator =
         "Failed to satisfy constraint: Member must satisfy enum value set: [ALL, OR]"
 
-    /// Checks a write's `ConditionalOperator`, before what it joins is looked at.
-    func checkOperator(_ constraints: inout Constraints) {
-        _ = constraints.told(
+    /// Validates a write's `ConditionalOperator`, which is checked before its conditions.
+    func checkOperator(_ constraints: inout ConstraintValidator) {
+        _ = constraints.choice(
             self.conditionalOperator,
-            of: Choices.conditionalOperator,
-            Self.badOperator
+            of: APIEnums.conditionalOperator,
+            message: Self.badOperator
         )
     }
 
-    /// Refuses a `ConditionalOperator` with nothing to join.
-    func checkJoined(_ style: ValidationStyle) throws(ServiceError) {
+    /// Rejects a `ConditionalOperator` with fewer than two conditions.
+    func checkOperandCount(_ style: ValidationStyle) throws(ServiceError) {
         guard self.conditionalOperator != nil else { return }
         switch self.expected?.count ?? self.filter?.count ?? 0 {
         case 0: throw style.error("ConditionalOperator cannot be used without Filter or Expected")
@@ -53,24 +53,24 @@ final class LegacyParameters {
         }
     }
 
-    /// Checks a read's `ConditionalOperator`: what it joins first, and all of it before the
-    /// constraints of other members.
+    /// Validates a read's condition count and then its `ConditionalOperator`, ahead of later
+    /// constraints.
     func checkReadOperator() throws(ServiceError) {
-        try self.checkJoined(.plain)
-        guard let text = self.conditionalOperator, Choices.conditionalOperator[text] == nil else {
+        try self.checkOperandCount(.plain)
+        guard let text = self.conditionalOperator, APIEnums.conditionalOperator[text] == nil else {
             return
         }
         throw .validation(Self.badOperator)
     }
 
-    /// Checks the members that writes have too.
-    func check(_ constraints: inout Constraints) {
+    /// Validates `Expected` and `AttributeUpdates`.
+    func check(_ constraints: inout ConstraintValidator) {
         LegacyEntry.check(self.expected, at: "expected", requiresOperator: false, &constraints)
         LegacyEntry.check(updates: self.attributeUpdates, &constraints)
     }
 
-    /// Checks what only reads have.
-    func checkConditions(filterAt path: String, _ constraints: inout Constraints) {
+    /// Validates the filter and `KeyConditions` of a read.
+    func checkConditions(filterAt path: String, _ constraints: inout ConstraintValidator) {
         LegacyEntry.check(self.filter, at: path, requiresOperator: true, &constraints)
         LegacyEntry.check(
             self.keyConditions,
@@ -82,14 +82,14 @@ final class LegacyParameters {
 }
 
 extension ItemParameters {
-    private func joined(_ conditions: [LegacyCondition]) throws(ServiceError) -> LegacyConditions {
+    private func combine(_ conditions: [LegacyCondition]) throws(ServiceError) -> LegacyConditions {
         let isDisjunction = self.legacy?.conditionalOperator == "OR"
         let legacy = LegacyConditions(conditions, isDisjunction: isDisjunction)
-        guard legacy.isWithinBounds else { throw self.tooMany }
+        guard legacy.isWithinBounds else { throw self.tooManyConditions }
         return legacy
     }
 
-    private var tooMany: ServiceError {
+    private var tooManyConditions: ServiceError {
         self.style.error(AttributeReader.invalid + "Too many conditions in the request")
     }
 
@@ -98,7 +98,7 @@ extension ItemParameters {
         guard let entries = self.legacy?.expected else { return nil }
         var conditions: [LegacyCondition] = []
         for entry in entries { conditions.append(try entry.expectation(self.style)) }
-        return try self.joined(conditions)
+        return try self.combine(conditions)
     }
 
     /// `QueryFilter` or `ScanFilter`; nil without it.
@@ -106,7 +106,7 @@ extension ItemParameters {
         guard let entries = self.legacy?.filter else { return nil }
         var conditions: [LegacyCondition] = []
         for entry in entries { conditions.append(try entry.condition(self.style)) }
-        return try self.joined(conditions)
+        return try self.combine(conditions)
     }
 
     func checkedKeyConditions() throws(ServiceError) -> [LegacyCondition] {
@@ -126,14 +126,15 @@ extension ItemParameters {
         for entry in self.legacy?.attributeUpdates ?? [] {
             updates.append(try entry.update(self.style))
         }
-        guard updates.count <= UpdateExpression.legacyMax else { throw self.tooMany }
+        guard updates.count <= UpdateExpression.legacyMax else { throw self.tooManyConditions }
         return updates
     }
 
-    /// Refuses a `ConditionalOperator` with nothing to join, and names asked for twice.
-    func checkLegacyTogether() throws(ServiceError) {
+    /// Rejects a `ConditionalOperator` with too few conditions, and duplicates in
+    /// `AttributesToGet`.
+    func checkLegacyCombination() throws(ServiceError) {
         guard let legacy = self.legacy else { return }
-        try legacy.checkJoined(self.style)
+        try legacy.checkOperandCount(self.style)
         try Self.checkDistinct(legacy.attributesToGet, self.style)
     }
 

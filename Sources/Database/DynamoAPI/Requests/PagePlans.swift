@@ -31,7 +31,7 @@ public struct QueryPlan: Sendable {
 }
 
 extension QueryRequest {
-    /// What the request asks of the key of a table or index; nil when it would be refused.
+    /// Returns the key range that the query selects, or nil if the query is invalid.
     public func range(of keys: IndexKeys) -> IndexRange? {
         guard let plan = try? QueryPlan(self) else { return nil }
         return try? plan.keyCondition.resolved(keys: keys)

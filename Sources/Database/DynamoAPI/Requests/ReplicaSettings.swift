@@ -6,13 +6,13 @@ public struct ReplicaSettings: Equatable, Sendable {
     /// `TableClassOverride`.
     public var tableClass: TableClass?
     /// The read capacity overrides of the table and its global indexes.
-    public var reads: [ReplicaReads]
+    public var reads: [ReplicaReadCapacity]
 
     public init(
         region: String,
         key: String? = nil,
         tableClass: TableClass? = nil,
-        reads: [ReplicaReads] = []
+        reads: [ReplicaReadCapacity] = []
     ) {
         self.region = region
         self.key = key
@@ -22,7 +22,7 @@ public struct ReplicaSettings: Equatable, Sendable {
 }
 
 /// A replica's read capacity for its table, or for one global index.
-public struct ReplicaReads: Equatable, Sendable {
+public struct ReplicaReadCapacity: Equatable, Sendable {
     public var index: String?
     /// `ProvisionedThroughputOverride`.
     public var units: UInt64?
@@ -38,7 +38,7 @@ public struct ReplicaReads: Equatable, Sendable {
 
 extension ReplicaSettings {
     /// Reads the settings of every region that `ReplicaUpdates` creates or updates.
-    static func all(_ trees: [RequestTree]) throws(ServiceError) -> [ReplicaSettings] {
+    static func parseAll(_ trees: [RequestTree]) throws(ServiceError) -> [ReplicaSettings] {
         var all: [ReplicaSettings] = []
         var positions: [String: Int] = [:]
         for tree in trees {
@@ -69,7 +69,7 @@ extension ReplicaSettings {
         self.init(
             region: action.string("RegionName") ?? "",
             key: key == "" ? nil : key,
-            tableClass: action.choice("TableClassOverride", of: Choices.tableClass)
+            tableClass: action.choice("TableClassOverride", of: APIEnums.tableClass)
         )
         try self.addReads(action, index: nil)
         for index in action.structures("GlobalSecondaryIndexes") ?? [] {
@@ -81,15 +81,15 @@ extension ReplicaSettings {
         let units = tree.structure("ProvisionedThroughputOverride")?.integer("ReadCapacityUnits")
         let limit = tree.structure("OnDemandThroughputOverride")?.integer("MaxReadRequestUnits")
         if let limit, limit < 1, limit != -1 {
-            let place = index.map { "index : \($0)" } ?? "table"
+            let owner = index.map { "index : \($0)" } ?? "table"
             throw .invalid(
-                "Requested MaxReadRequestUnits for OnDemandThroughput for \(place) is outside of "
+                "Requested MaxReadRequestUnits for OnDemandThroughput for \(owner) is outside of "
                     + "valid range"
             )
         }
         guard units != nil || limit != nil else { return }
         self.reads.append(
-            ReplicaReads(index: index, units: units.map { UInt64($0) }, unitsMax: limit)
+            ReplicaReadCapacity(index: index, units: units.map { UInt64($0) }, unitsMax: limit)
         )
     }
 }

@@ -13,7 +13,7 @@ public enum ReplicaUpdate: Hashable, Sendable {
 
 extension ReplicaUpdate {
     /// Reads `ReplicaUpdates`; a repeated action counts once.
-    static func all(_ trees: [RequestTree]) throws(ServiceError) -> [ReplicaUpdate] {
+    static func parseAll(_ trees: [RequestTree]) throws(ServiceError) -> [ReplicaUpdate] {
         var updates: [ReplicaUpdate] = []
         var seen: Set<ReplicaUpdate> = []
         for tree in trees {
@@ -50,8 +50,8 @@ extension ServiceError {
         "Update table operation with more than one create or delete replica actions not allowed"
     )
 
-    /// The service's words for what a strong table does not go with.
-    public static func notStrong(_ what: String) -> ServiceError {
+    /// Returns DynamoDB's error for a feature that MRSC tables do not support.
+    public static func unsupportedWithMRSC(_ what: String) -> ServiceError {
         .validation("\(what) for global tables with MultiRegionConsistency set to STRONG.")
     }
 

@@ -1,9 +1,9 @@
-/// Whole numbers of requests.
+/// Parses the integer members of requests.
 enum RequestNumber {
-    /// The integer part of a number's text; out of the range of `Int` it saturates.
+    /// Returns the integer part of a JSON number, saturating outside the range of `Int`.
     ///
-    /// A number with an exponent counts up to its exponent digit by digit, so `1e3` is 1000.
-    static func floor(_ text: [UInt8]) -> Int {
+    /// Exponents are applied, so `1e3` is 1000.
+    static func integerPart(_ text: [UInt8]) -> Int {
         var digits: [UInt8] = []
         var pointAt: Int?
         var exponent = 0
@@ -20,9 +20,9 @@ enum RequestNumber {
             }
             index += 1
         }
-        let whole = (pointAt ?? digits.count) + exponent
+        let integerDigits = (pointAt ?? digits.count) + exponent
         var value = 0
-        for position in 0..<max(0, min(whole, 1_000)) {
+        for position in 0..<max(0, min(integerDigits, 1_000)) {
             let digit = position < digits.count ? Int(digits[position]) : 0
             let (tens, overflow) = value.multipliedReportingOverflow(by: 10)
             let (sum, carry) = tens.addingReportingOverflow(digit)

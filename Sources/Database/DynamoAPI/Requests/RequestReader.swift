@@ -1,14 +1,13 @@
 import JSON
 
-/// Reads the members of a request as the types that the service expects, with its words when they
-/// are others.
+/// Reads request members as their expected types, with DynamoDB's messages for mismatches.
 ///
-/// Null stands for an absent member, as in the service.
+/// As in DynamoDB, a null member counts as absent.
 struct RequestReader {
     var json: JSONReader
-    /// How refusals of what is read are worded.
+    /// The wording of validation errors.
     var style = ValidationStyle.plain
-    /// Nil where ARNs were checked before.
+    /// The endpoint against which ARNs are checked, or nil if they were already checked.
     let endpoint: ServiceEndpoint?
     /// The table ARNs that have been read so far.
     var arns = TableARNs()
@@ -25,7 +24,7 @@ struct RequestReader {
 
     var region: String? { self.endpoint?.region }
 
-    /// Whether the next value is there; null is consumed.
+    /// Returns whether the next value is non-null, consuming it if it is null.
     mutating func isPresent() throws(ServiceError) -> Bool {
         do throws(JSONError) {
             guard try self.json.isNullNext() else { return true }
@@ -41,34 +40,34 @@ struct RequestReader {
     }
 
     /// The error for the next value, which is not what was expected.
-    mutating func mismatch(_ expected: JSONExpectation) throws(ServiceError) -> ServiceError {
+    mutating func typeMismatchError(_ expected: ExpectedJSONType) throws(ServiceError) -> ServiceError {
         switch try self.kind() {
-        case .object: return JSONMismatch.error(expected, .object)
+        case .object: return JSONTypeMismatch.error(expected, .object)
         case .array:
-            // To this the service's newer front end says nothing.
+            // DynamoDB's newer front end returns an empty message here.
             guard self.style != .uncounted else { return ServiceError(.serialization, "") }
-            return JSONMismatch.error(expected, .array)
-        case .string: return JSONMismatch.error(expected, .string)
-        case .isTrue: return JSONMismatch.error(expected, .isTrue)
-        case .isFalse: return JSONMismatch.error(expected, .isFalse)
-        case .null: return JSONMismatch.error(expected, .null)
+            return JSONTypeMismatch.error(expected, .array)
+        case .string: return JSONTypeMismatch.error(expected, .string)
+        case .isTrue: return JSONTypeMismatch.error(expected, .isTrue)
+        case .isFalse: return JSONTypeMismatch.error(expected, .isFalse)
+        case .null: return JSONTypeMismatch.error(expected, .null)
         case .number:
             do throws(JSONError) {
                 let isDecimal = try self.json.number().isDecimal
-                return JSONMismatch.error(expected, isDecimal ? .decimal : .integer)
+                return JSONTypeMismatch.error(expected, isDecimal ? .decimal : .integer)
             } catch {
                 return ServiceError(error)
             }
         }
     }
 
-    mutating func text(_ expected: JSONExpectation = .string) throws(ServiceError) -> JSONText {
+    mutating func text(_ expected: ExpectedJSONType = .string) throws(ServiceError) -> JSONText {
         do throws(JSONError) {
             if let text = try self.json.stringIfNext() { return text }
         } catch {
             throw ServiceError(error)
         }
-        throw try self.mismatch(expected)
+        throw try self.typeMismatchError(expected)
     }
 
     mutating func string() throws(ServiceError) -> String {
@@ -85,46 +84,46 @@ struct RequestReader {
         do throws(JSONError) {
             switch try self.json.kind() {
             case .isTrue:
-                try self.json.isTrue()
+                try self.json.expectTrue()
                 return true
             case .isFalse:
-                try self.json.isFalse()
+                try self.json.expectFalse()
                 return false
             case .object, .array, .string, .number, .null: break
             }
         } catch {
             throw ServiceError(error)
         }
-        throw try self.mismatch(.boolean)
+        throw try self.typeMismatchError(.boolean)
     }
 
-    /// A whole number; a fraction is cut off and a value out of range saturates, as in the service.
+    /// Reads an integer, truncating fractions and saturating on overflow as DynamoDB does.
     mutating func integer() throws(ServiceError) -> Int {
-        guard try self.kind() == .number else { throw try self.mismatch(.integer) }
+        guard try self.kind() == .number else { throw try self.typeMismatchError(.integer) }
         do throws(JSONError) {
             let (range, _) = try self.json.number()
-            return RequestNumber.floor(self.json.bytes(of: range))
+            return RequestNumber.integerPart(self.json.bytes(of: range))
         } catch {
             throw ServiceError(error)
         }
     }
 
-    mutating func beginObject(_ expected: JSONExpectation) throws(ServiceError) {
+    mutating func beginObject(_ expected: ExpectedJSONType) throws(ServiceError) {
         do throws(JSONError) {
             if try self.json.beginIfNext(UInt8(ascii: "{")) { return }
         } catch {
             throw ServiceError(error)
         }
-        throw try self.mismatch(expected)
+        throw try self.typeMismatchError(expected)
     }
 
-    mutating func beginArray(_ expected: JSONExpectation) throws(ServiceError) {
+    mutating func beginArray(_ expected: ExpectedJSONType) throws(ServiceError) {
         do throws(JSONError) {
             if try self.json.beginIfNext(UInt8(ascii: "[")) { return }
         } catch {
             throw ServiceError(error)
         }
-        throw try self.mismatch(expected)
+        throw try self.typeMismatchError(expected)
     }
 
     mutating func beginTagged() throws(ServiceError) -> UInt8? {
@@ -137,7 +136,7 @@ struct RequestReader {
         do throws(JSONError) { return try self.json.nextName() } catch { throw ServiceError(error) }
     }
 
-    /// The name of the next member that is there.
+    /// Returns the name of the next non-null member.
     mutating func nextMember() throws(ServiceError) -> JSONText? {
         while let name = try self.nextName() {
             if try self.isPresent() { return name }
@@ -160,7 +159,7 @@ struct RequestReader {
     }
 
     /// The error for a member that an object has twice.
-    func duplicate() -> ServiceError {
+    func duplicateMemberError() -> ServiceError {
         ServiceError(JSONError(.duplicateName, at: self.json.offset))
     }
 }

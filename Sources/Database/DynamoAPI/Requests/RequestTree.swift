@@ -1,8 +1,7 @@
 import JSON
 import Primitives
 
-/// The members of a request on tables in tree form; their types and the model's constraints are
-/// checked before anybody asks.
+/// A control-plane request as a JSON tree whose types and model constraints are already validated.
 struct RequestTree {
     private let value: JSONValue
 
@@ -22,11 +21,12 @@ struct RequestTree {
 
     /// A whole number; a fraction is cut off, as in the service.
     func integer(_ name: String) -> Int? {
-        self.member(name)?.numberText.map { RequestNumber.floor(Array($0.utf8)) }
+        self.member(name)?.numberText.map { RequestNumber.integerPart(Array($0.utf8)) }
     }
 
-    /// A time in seconds since 1970, to the millisecond; its bounds are checked.
-    func milliseconds(_ name: String) -> WallTime {
+    /// Returns a time given in epoch seconds, to the millisecond; the shape must have checked its
+    /// range.
+    func time(_ name: String) -> WallTime {
         let seconds = self.member(name)?.numberText.flatMap { Double($0) } ?? 0
         return WallTime(nanoseconds: .milliseconds(UInt64((max(0, seconds) * 1_000).rounded())))
     }
@@ -41,23 +41,24 @@ struct RequestTree {
         self.member(name)?.array?.map { RequestTree(checked: $0) }
     }
 
-    /// The name that translates to a choice; the model has it among the choices.
-    func choice<Choice: Sendable>(_ name: String, of table: ChoiceTable<Choice>) -> Choice? {
+    /// Returns the enumeration value of a member that the shape has validated.
+    func choice<Choice: Sendable>(_ name: String, of table: EnumNameTable<Choice>) -> Choice? {
         table[self.string(name)]
     }
 
-    /// For a reader that takes no tree.
+    /// The serialized JSON, for streaming readers.
     var text: [UInt8] { self.value.serialized() }
 
-    /// The table that the request names, of an ARN the name in it.
+    /// The table's name, extracted from the ARN if the request uses one.
     var table: String { RequestedTable.name(self.string("TableName") ?? "") }
 }
 
 extension RequestTree {
-    /// Reads a whole body: its types first, then the table's name alone, then what the model asks.
+    /// Reads a request body, validating its types, then the table name, then the model's
+    /// constraints.
     init(
         _ reader: inout RequestReader,
-        _ shape: Shape,
+        _ shape: ModelShape,
         namesTable: Bool
     ) throws(ServiceError) {
         let value: JSONValue
@@ -70,35 +71,35 @@ extension RequestTree {
         try shape.checkTypes(value, .element)
         self.init(checked: value)
         if namesTable { try self.checkTableName(in: reader.region) }
-        var constraints = Constraints()
-        shape.check(value, at: "", &constraints)
-        try constraints.check()
+        var constraints = ConstraintValidator()
+        shape.checkConstraints(value, at: "", &constraints)
+        try constraints.throwIfViolated()
         if !namesTable, shape.hasMember("TableName"), let filter = self.string("TableName") {
             try RequestedTable.checkARN(filter, in: reader.region)
         }
     }
 
-    /// Refuses parameters that this version does not know.
-    func refuse(_ members: [String]) throws(ServiceError) {
+    /// Rejects parameters that this version does not support.
+    func rejectUnsupported(_ members: [String]) throws(ServiceError) {
         for member in members where self.has(member) {
             throw .invalid("\(member) is not supported by this version")
         }
     }
 
-    /// The service tells of a bad name before it looks at anything else of the request.
+    /// Validates the table name, which DynamoDB reports before any other constraint.
     private func checkTableName(in region: String?) throws(ServiceError) {
         guard let text = self.string("TableName") else {
             throw .validation(
                 "The parameter 'TableName' is required but was not present in the request"
             )
         }
-        var constraints = Constraints()
+        var constraints = ConstraintValidator()
         if text.isEmpty {
-            constraints.length(of: text, in: 1...255, at: "tableName")
+            constraints.checkLength(of: text, in: 1...255, at: "tableName")
         } else {
             try RequestedTable.checkARN(text, in: region)
-            constraints.name(RequestedTable.name(text), at: "tableName")
+            constraints.checkName(RequestedTable.name(text), at: "tableName")
         }
-        try constraints.check()
+        try constraints.throwIfViolated()
     }
 }

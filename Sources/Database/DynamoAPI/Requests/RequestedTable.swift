@@ -1,12 +1,12 @@
-/// The table that a request names.
+/// Parses and validates the table name or ARN in a request.
 public enum RequestedTable {
-    /// Whether there is nothing to say against a name; a good one has a byte for each character.
-    static func isGood(_ name: String) -> Bool {
-        3...255 ~= name.utf8.count && self.isName(name)
+    /// Returns whether a name has a valid length and only valid characters, which are all ASCII.
+    static func isValidName(_ name: String) -> Bool {
+        3...255 ~= name.utf8.count && self.hasValidCharacters(name)
     }
 
-    /// Whether a name has the service's alphabet.
-    static func isName(_ name: String) -> Bool {
+    /// Returns whether a name is nonempty and uses only the characters that DynamoDB allows.
+    static func hasValidCharacters(_ name: String) -> Bool {
         var name = name
         return name.withUTF8 { bytes in
             for byte in bytes {
@@ -30,7 +30,7 @@ public enum RequestedTable {
         }
     }
 
-    /// A table's name; of an ARN (`arn:aws:dynamodb:region:account:table/NAME`) the name in it.
+    /// Returns the table name in a name or an ARN (`arn:aws:dynamodb:region:account:table/NAME`).
     public static func name(_ text: String) -> String {
         guard self.isARN(text),
             let slash = text.utf8.firstIndex(of: UInt8(ascii: "/"))

@@ -3,7 +3,7 @@ import JSON
 /// Checks the structure and the action names of a resource policy; the gateway evaluates it.
 enum ResourcePolicyText {
     /// Rejects a policy that DynamoDB rejects, and returns it without whitespace, as DynamoDB does.
-    static func checked(_ text: String, isOfStream: Bool = false) throws(ServiceError) -> String {
+    static func validated(_ text: String, isForStream: Bool = false) throws(ServiceError) -> String {
         guard text.utf8.count <= TableLimits.policyBytesMax else {
             throw .invalid("Maximum policy size of \(TableLimits.policyBytesMax) bytes exceeded")
         }
@@ -33,7 +33,7 @@ enum ResourcePolicyText {
         }
         let actions = statements.flatMap { [$0["Action"], $0["NotAction"]].compactMap(\.self) }
             .flatMap { $0.array ?? [$0] }.compactMap(\.string)
-        try self.check(actions, among: isOfStream ? self.streamActions : self.tableActions)
+        try self.check(actions, among: isForStream ? self.streamActions : self.tableActions)
         return String(decoding: policy.serialized(), as: UTF8.self)
     }
 

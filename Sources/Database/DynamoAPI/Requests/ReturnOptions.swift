@@ -1,15 +1,15 @@
 import JSON
 
-/// What a request for several items wants to be told besides its result.
+/// The metrics that a multi-item request asks to have returned.
 struct ReturnOptions {
-    /// Only writes can tell of item collections.
+    /// Whether the request is a write, since only writes return item collection metrics.
     private let isWrite: Bool
     private var consumedCapacity: String?
     private var collectionMetrics: String?
 
-    init(ofWrites isWrite: Bool) { self.isWrite = isWrite }
+    init(isWrite: Bool) { self.isWrite = isWrite }
 
-    /// Reads the member with this name, or skips it when it is none of these.
+    /// Reads the named member if it is a return option, and skips it otherwise.
     mutating func read(
         _ name: JSONText,
         _ reader: inout RequestReader
@@ -23,18 +23,18 @@ struct ReturnOptions {
         }
     }
 
-    /// Notes choices that there are not.
-    func check(_ constraints: inout Constraints) -> (ReturnConsumedCapacity, tellsSizes: Bool) {
+    /// Parses the options, recording a violation for each invalid value.
+    func check(_ constraints: inout ConstraintValidator) -> (ReturnConsumedCapacity, tellsSizes: Bool) {
         let consumed = constraints.choice(
             self.consumedCapacity,
-            of: Choices.consumedCapacity,
+            of: APIEnums.consumedCapacity,
             at: "returnConsumedCapacity"
         )
-        let tellsSizes = constraints.choice(
+        let returnsSizes = constraints.choice(
             self.collectionMetrics,
-            of: Choices.collectionMetrics,
+            of: APIEnums.collectionMetrics,
             at: "returnItemCollectionMetrics"
         )
-        return (consumed ?? .none, tellsSizes ?? false)
+        return (consumed ?? .none, returnsSizes ?? false)
     }
 }

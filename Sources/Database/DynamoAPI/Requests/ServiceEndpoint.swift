@@ -1,6 +1,6 @@
-/// Where a request has arrived, as its client knows it.
+/// The endpoint that received a request, as the client sees it.
 public struct ServiceEndpoint: Sendable {
-    /// ARNs of another name nothing here.
+    /// The endpoint's region, which ARNs in requests must match.
     public var region: String
     /// `127.0.0.1:8001`.
     public var address: String

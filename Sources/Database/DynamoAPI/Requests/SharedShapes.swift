@@ -1,23 +1,24 @@
 import DataModel
 import JSON
 
-/// Structures that requests on tables have in common, after the service's model (API version
-/// 2012-08-10), where the service is known to go by it; the shapes of whole requests are with their
-/// operations.
+/// The structures shared by control-plane requests, from DynamoDB's model (API version 2012-08-10).
 ///
-/// Orders and the lists of choices are those of its messages, which dynalite's tests, the captures
-/// of nubo-db/dynamodb-conformance and the findings of ack-api-quirks (October 2026) record. Not
-/// here is what it looks at with its own words: names of tables, tags, table classes. `TableName`
-/// and `ResourceArn` come with ``RequestTree``.
+/// They follow the model only where DynamoDB is known to. The shapes of complete requests are
+/// defined with their operations.
+///
+/// Member and enumeration order match the error messages recorded by dynalite's tests,
+/// nubo-db/dynamodb-conformance and ack-api-quirks (October 2026). Table names, tags and table
+/// classes have custom messages and are checked elsewhere. ``RequestTree`` handles `TableName` and
+/// `ResourceArn`.
 enum SharedShapes {
-    /// Structures with their members, one a line or behind commas.
+    /// The structure definitions, with members separated by newlines or commas.
     ///
-    /// A member has a name, with `!` when it is required, and a type: that of its own name when
-    /// none is given, `[…]` for a list, words in capitals for the choices that there are. Behind a
-    /// type stand the bounds of lengths or values.
+    /// A member is a name, followed by `!` if required, and a type that defaults to the name. `[…]`
+    /// is a list, and uppercase words are enumeration values. A range after the type bounds its
+    /// length or value.
     private static let model = """
         EnableKinesisStreamingConfiguration UpdateKinesisStreamingConfiguration {
-            ApproximateCreationDateTimePrecision \(Choices.precision.alternatives)
+            ApproximateCreationDateTimePrecision \(APIEnums.precision.alternatives)
         }
         TimeToLiveSpecification { Enabled! boolean, AttributeName! string(1..255) }
 
@@ -30,7 +31,7 @@ enum SharedShapes {
         OnDemandThroughput { MaxReadRequestUnits long, MaxWriteRequestUnits long }
         WarmThroughput { ReadUnitsPerSecond long, WriteUnitsPerSecond long }
         StreamSpecification {
-            StreamEnabled! boolean, StreamViewType \(Choices.streamView.alternatives)
+            StreamEnabled! boolean, StreamViewType \(APIEnums.streamView.alternatives)
         }
         SSESpecification { Enabled boolean, SSEType AES256|KMS, KMSMasterKeyId string }
         LocalSecondaryIndex { IndexName! name, KeySchema! [KeySchemaElement](1..2), Projection! }
@@ -72,7 +73,7 @@ enum SharedShapes {
             RegionName! string, KMSMasterKeyId string
             ProvisionedThroughputOverride, OnDemandThroughputOverride
             GlobalSecondaryIndexes [ReplicaGlobalSecondaryIndex](1..)
-            TableClassOverride \(Choices.tableClass.alternatives)
+            TableClassOverride \(APIEnums.tableClass.alternatives)
         }
         ReplicaGlobalSecondaryIndex {
             IndexName! name, ProvisionedThroughputOverride, OnDemandThroughputOverride
@@ -146,7 +147,7 @@ enum SharedShapes {
         CsvOptions { Delimiter delimiter(1..1), HeaderList [header(1..65536)](1..255) }
         TableCreationParameters {
             TableName! name, AttributeDefinitions! [AttributeDefinition]
-            KeySchema! [KeySchemaElement](1..2), BillingMode \(Choices.billingMode.alternatives)
+            KeySchema! [KeySchemaElement](1..2), BillingMode \(APIEnums.billingMode.alternatives)
             ProvisionedThroughput, OnDemandThroughput, SSESpecification
             GlobalSecondaryIndexes [GlobalSecondaryIndex], VectorIndexes [VectorIndex]
         }
@@ -184,8 +185,8 @@ enum SharedShapes {
         return structures
     }()
 
-    /// The shape of a structure with such members.
-    static func structure(_ name: String, _ members: String) -> Shape {
+    /// Builds the shape of a structure from its member definitions.
+    static func structure(_ name: String, _ members: String) -> ModelShape {
         let lines = members.split { $0 == "\n" || $0 == "," }
         return .structure(
             name,
@@ -201,7 +202,7 @@ enum SharedShapes {
         )
     }
 
-    private static func shape(_ type: Substring) -> Shape {
+    private static func shape(_ type: Substring) -> ModelShape {
         var word = type
         var bounds: ClosedRange<Int>?
         if type.last == ")", let open = type.lastIndex(of: "(") {
@@ -210,8 +211,8 @@ enum SharedShapes {
             bounds = ends[0]...(ends.count > 1 ? ends[1] : .max)
         }
         switch word {
-        case "string": return .text(Shape.TextRule(length: bounds ?? 0...Int.max))
-        case "name": return .text(Shape.TextRule(length: 3...255, pattern: .name))
+        case "string": return .text(ModelShape.TextRule(length: bounds ?? 0...Int.max))
+        case "name": return .text(ModelShape.TextRule(length: 3...255, pattern: .name))
         case "boolean": return .boolean
         case "integer": return .integer(bounds ?? Int.min...Int.max)
         case "long", "timestamp": return .long(bounds ?? Int.min...Int.max)
@@ -219,7 +220,7 @@ enum SharedShapes {
         default: break
         }
         if let pattern = TextPattern.named[word] {
-            return .text(Shape.TextRule(length: bounds ?? 0...Int.max, pattern: pattern))
+            return .text(ModelShape.TextRule(length: bounds ?? 0...Int.max, pattern: pattern))
         }
         if word.first == "[" {
             return .list(self.shape(word.dropFirst().dropLast()), bounds ?? 0...Int.max)

@@ -24,7 +24,7 @@ enum TableARNError: String {
             self = .format
         } else if path[0] != "table" {
             self = .resourceType
-        } else if path.count > 2 || !RequestedTable.isGood(path[1]) {
+        } else if path.count > 2 || !RequestedTable.isValidName(path[1]) {
             self = .format
         } else if parts[1] != "aws" {
             self = .partition
@@ -55,16 +55,16 @@ enum TableARNError: String {
         "'arn:<awsPartition>:<vendor>:<region>:<subscriber>:resourceType/resourceName', "
         + "where Resource name must have length less than or equal to 255, Resource name "
         + "must have length greater than or equal to 3, Resource name must satisfy regular "
-        + "expression pattern: " + Constraints.namePattern
+        + "expression pattern: " + ConstraintValidator.namePattern
 
     /// The error that repeats the ARN after the invalid field.
-    fileprivate func inside(_ arn: String) -> ServiceError {
-        .counted("\(self.constraint) in '\(arn)'")
+    fileprivate func errorQuotingARN(_ arn: String) -> ServiceError {
+        .singleViolation("\(self.constraint) in '\(arn)'")
     }
 
     /// The error that reports the ARN as the value of `TableName`.
-    fileprivate func atTableName(_ arn: String) -> ServiceError {
-        .counted("Value '\(arn)' at 'tableName' failed to satisfy constraint: \(self.constraint)")
+    fileprivate func tableNameError(_ arn: String) -> ServiceError {
+        .singleViolation("Value '\(arn)' at 'tableName' failed to satisfy constraint: \(self.constraint)")
     }
 }
 
@@ -75,7 +75,7 @@ extension RequestedTable {
         guard let error = TableARNError(text, in: region) else { return }
         let parts = TableARNError.fields(of: text)
         guard parts.count < 6 || parts[4] == OwnAccount.id else { throw .otherAccount }
-        throw error == .format ? error.atTableName(text) : error.inside(text)
+        throw error == .format ? error.tableNameError(text) : error.errorQuotingARN(text)
     }
 
     /// Checks the `TableName` of an operation on items.
@@ -83,8 +83,8 @@ extension RequestedTable {
         guard let error = TableARNError(text, in: region) else { return }
         switch error {
         case .otherAccount: throw .otherAccount
-        case .region: throw error.inside(text)
-        default: throw error.atTableName(text)
+        case .region: throw error.errorQuotingARN(text)
+        default: throw error.tableNameError(text)
         }
     }
 
@@ -93,9 +93,9 @@ extension RequestedTable {
         guard let error = TableARNError(text, in: region) else { return }
         switch error {
         case .otherAccount: throw .otherAccount
-        case .region: throw error.inside(text)
+        case .region: throw error.errorQuotingARN(text)
         default:
-            throw .counted(
+            throw .singleViolation(
                 "Value '{\(text)=[...]}' at 'requestItems' failed to satisfy constraint: Map keys "
                     + "must satisfy constraint: [Valid resource name or resource arn must be "
                     + "given. Valid resource arn format is \(TableARNError.form)]"

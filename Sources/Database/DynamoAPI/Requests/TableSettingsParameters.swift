@@ -9,7 +9,7 @@ struct TableSettingsParameters {
 
         private static let unitsMax = 1_000_000_000_000
 
-        func checked() throws(ServiceError) -> ProvisionedThroughput {
+        func validated() throws(ServiceError) -> ProvisionedThroughput {
             for (name, units) in [
                 ("ReadCapacityUnits", self.readUnits), ("WriteCapacityUnits", self.writeUnits),
             ] where units > Self.unitsMax {
@@ -30,7 +30,7 @@ struct TableSettingsParameters {
     private let tableClassName: String?
 
     init(_ tree: RequestTree) {
-        self.billingMode = tree.choice("BillingMode", of: Choices.billingMode)
+        self.billingMode = tree.choice("BillingMode", of: APIEnums.billingMode)
         self.capacity = CapacityParameters(tree)
         self.isDeletionProtected = tree.bool("DeletionProtectionEnabled")
         self.stream = tree.structure("StreamSpecification")
@@ -40,20 +40,20 @@ struct TableSettingsParameters {
 
     func tableClass() throws(ServiceError) -> TableClass? {
         guard let name = self.tableClassName else { return nil }
-        if let choice = Choices.tableClass[name] { return choice }
+        if let choice = APIEnums.tableClass[name] { return choice }
         throw .validation(
             "Invalid table-class parameter provided. Please try again with a valid table-class "
-                + "value: [\(Choices.tableClass.list)]."
+                + "value: [\(APIEnums.tableClass.list)]."
         )
     }
 
-    /// `SSESpecification`; without `Enabled`, naming a type asks for encryption.
+    /// Validates `SSESpecification`; if `Enabled` is absent, specifying a type enables encryption.
     func checkedEncryption() throws(ServiceError) -> Encryption? {
         guard let tree = self.encryption else { return nil }
         let type = tree.string("SSEType")
         let key = tree.string("KMSMasterKeyId")
         let isEnabled = tree.bool("Enabled") ?? (type != nil)
-        let fault: String? =
+        let problem: String? =
             if !isEnabled, type != nil {
                 "SSEType can not be specified if Enabled is false"
             } else if !isEnabled, key != nil {
@@ -63,14 +63,14 @@ struct TableSettingsParameters {
             } else if key != nil, type == nil {
                 "SSEType KMS is required if KMSMasterKeyId is specified"
             } else { nil }
-        if let fault { throw .invalid(fault) }
+        if let problem { throw .invalid(problem) }
         return Encryption(isEnabled: isEnabled, key: key)
     }
 
     /// The stream of a new table.
     func newStream() throws(ServiceError) -> StreamView? {
         guard let stream = self.stream else { return nil }
-        let view = stream.choice("StreamViewType", of: Choices.streamView)
+        let view = stream.choice("StreamViewType", of: APIEnums.streamView)
         switch (stream.bool("StreamEnabled") ?? false, view) {
         case (true, nil):
             throw .invalid(
@@ -85,10 +85,10 @@ struct TableSettingsParameters {
         }
     }
 
-    /// What the request does to the stream of a table that is there.
+    /// Returns the requested change to an existing table's stream.
     func streamUpdate() throws(ServiceError) -> StreamUpdate? {
         guard let stream = self.stream else { return nil }
-        let view = stream.choice("StreamViewType", of: Choices.streamView)
+        let view = stream.choice("StreamViewType", of: APIEnums.streamView)
         switch (stream.bool("StreamEnabled") ?? false, view) {
         case (false, nil): return .disable
         case (true, let view?): return .enable(view)

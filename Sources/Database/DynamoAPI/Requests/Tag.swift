@@ -10,13 +10,13 @@ public struct Tag: Equatable, Sendable {
 }
 
 extension Tag {
-    /// `Tags`, each with a key and a value that can be one, and no key twice.
-    static func all(_ tree: RequestTree) throws(ServiceError) -> [Tag] {
+    /// Reads `Tags`, rejecting invalid keys, invalid values and duplicate keys.
+    static func parseAll(_ tree: RequestTree) throws(ServiceError) -> [Tag] {
         var tags: [Tag] = []
         for tree in tree.structures("Tags") ?? [] {
             let key = try self.checkedKey(tree.string("Key"))
             let value = tree.string("Value")
-            guard let value, self.isText(value, upTo: 256) else {
+            guard let value, self.isValidText(value, upTo: 256) else {
                 throw .validation("The Tag Value provided is invalid, Value: \(value ?? "null")")
             }
             tags.append(Tag(key: key, value: value))
@@ -32,7 +32,7 @@ extension Tag {
     }
 
     static func checkedKey(_ key: String?) throws(ServiceError) -> String {
-        guard let key, !key.isEmpty, self.isText(key, upTo: 128) else {
+        guard let key, !key.isEmpty, self.isValidText(key, upTo: 128) else {
             throw .validation("The Tag Key provided is invalid, Key: \(key ?? "null")")
         }
         guard !key.lowercased().utf8.starts(with: "aws:".utf8) else {
@@ -41,8 +41,8 @@ extension Tag {
         return key
     }
 
-    /// Letters, digits and blanks of any script, and a few signs.
-    static func isText(_ text: String, upTo max: Int) -> Bool {
+    /// Checks the length, and allows only Unicode letters, digits, spaces and `+-=._:/@`.
+    static func isValidText(_ text: String, upTo max: Int) -> Bool {
         guard text.unicodeScalars.count <= max else { return false }
         return text.unicodeScalars.allSatisfy { scalar in
             switch scalar.properties.generalCategory {

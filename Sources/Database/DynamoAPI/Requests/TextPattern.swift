@@ -8,7 +8,7 @@ enum TextPattern: String, Sendable {
     case delimiter = #"[,;:|\t ]"#
     case header = #"[\x20-\x21\x23-\x2B\x2D-\x7E]*"#
 
-    /// By the words that stand for them in ``SharedShapes``.
+    /// The patterns by their type names in ``SharedShapes``.
     static let named: [Substring: TextPattern] = [
         "bucket": .bucket, "account": .account, "token": .token, "page": .page,
         "delimiter": .delimiter, "header": .header,
@@ -16,16 +16,16 @@ enum TextPattern: String, Sendable {
 
     func matches(_ text: String) -> Bool {
         let bytes = text.utf8
-        func isOf(_ alphabet: String) -> Bool { bytes.allSatisfy(alphabet.utf8.contains) }
+        func consistsOf(_ alphabet: String) -> Bool { bytes.allSatisfy(alphabet.utf8.contains) }
         switch self {
-        case .name: return RequestedTable.isName(text)
+        case .name: return RequestedTable.hasValidCharacters(text)
         case .bucket:
-            return bytes.count >= 2 && RequestedTable.isName(text)
+            return bytes.count >= 2 && RequestedTable.hasValidCharacters(text)
                 && !"_.-".utf8.contains { $0 == bytes.first || $0 == bytes.last }
-        case .account: return bytes.count == 12 && isOf("0123456789")
+        case .account: return bytes.count == 12 && consistsOf("0123456789")
         case .token: return !bytes.isEmpty && !bytes.contains(UInt8(ascii: "$"))
-        case .page: return !bytes.isEmpty && bytes.count % 16 == 0 && isOf("0123456789abcdef")
-        case .delimiter: return bytes.count == 1 && isOf(",;:|\t ")
+        case .page: return !bytes.isEmpty && bytes.count % 16 == 0 && consistsOf("0123456789abcdef")
+        case .delimiter: return bytes.count == 1 && consistsOf(",;:|\t ")
         case .header: return bytes.allSatisfy { 0x20...0x7E ~= $0 && $0 != 0x22 && $0 != 0x2C }
         }
     }

@@ -19,9 +19,9 @@ struct TransactionAction {
 
         var bit: UInt8 { 1 << self.rawValue }
 
-        /// The required members, and the choice among them, in the order in which the service
-        /// tells of them.
-        fileprivate var told: [ItemParameter] {
+        /// The required members and the enumeration member, in the order that DynamoDB reports
+        /// them.
+        fileprivate var checkedMembers: [ItemParameter] {
             switch self {
             case .put: [.item, .returnValuesOnConditionCheckFailure, .tableName]
             case .update:
@@ -35,7 +35,7 @@ struct TransactionAction {
 
         private static let sets = Self.allCases.map { kind in
             ItemParameterSet(
-                kind.told + [.expressionAttributeNames]
+                kind.checkedMembers + [.expressionAttributeNames]
                     + (kind == .get
                         ? [.projectionExpression]
                         : [.conditionExpression, .expressionAttributeValues])
@@ -46,44 +46,45 @@ struct TransactionAction {
     }
 
     let kind: Kind
-    /// Of its element, from 1 on.
+    /// The one-based position in `TransactItems`.
     let position: Int
     let parameters: ItemParameters
 
-    /// How messages name one of the members.
+    /// Returns a member's path in error messages.
     private func path(_ member: ItemParameter) -> String {
-        let names = ["\(self.kind.name)", "\(member.name)"].map(Constraints.path)
+        let names = ["\(self.kind.name)", "\(member.name)"].map(ConstraintValidator.path)
         return "transactItems.\(self.position).member.\(names[0]).\(names[1])"
     }
 
-    /// Whether the required members are there; notes those that are not, and a bad choice.
-    func isComplete(_ constraints: inout Constraints) -> Bool {
+    /// Records missing members and an invalid enumeration value, and returns whether none is
+    /// missing.
+    func checkRequiredMembers(_ constraints: inout ConstraintValidator) -> Bool {
         var isComplete = true
-        for member in self.kind.told {
+        for member in self.kind.checkedMembers {
             if member == .returnValuesOnConditionCheckFailure {
                 _ = self.returnsItem(&constraints)
             } else if !self.parameters.present.contains(member) {
-                constraints.notNull(false, at: self.path(member))
+                constraints.checkNotNull(false, at: self.path(member))
                 isComplete = false
             }
         }
         return isComplete
     }
 
-    private func returnsItem(_ constraints: inout Constraints) -> Bool {
+    private func returnsItem(_ constraints: inout ConstraintValidator) -> Bool {
         constraints.choice(
             self.parameters.onConditionFailure,
-            of: Choices.onConditionFailure,
+            of: APIEnums.onConditionFailure,
             at: self.path(.returnValuesOnConditionCheckFailure)
         ) ?? false
     }
 
-    func checkTable(in region: String?, _ constraints: inout Constraints) {
+    func checkTable(in region: String?, _ constraints: inout ConstraintValidator) {
         let text = self.parameters.table ?? ""
         if let error = TableARNError(text, in: region) {
-            constraints.violate(text, at: self.path(.tableName), error.constraint)
+            constraints.addViolation(text, at: self.path(.tableName), error.constraint)
         } else {
-            constraints.name(RequestedTable.name(text), at: self.path(.tableName))
+            constraints.checkName(RequestedTable.name(text), at: self.path(.tableName))
         }
     }
 }
@@ -93,12 +94,12 @@ struct TransactionAction {
 extension TransactionAction {
     private var table: String { RequestedTable.name(self.parameters.table ?? "") }
 
-    /// The action, and what it adds to the size of the transaction.
-    func write() throws(ServiceError) -> (ItemWrite, bytes: Int) {
+    /// Returns the validated write and its contribution to the transaction's size.
+    func validatedWrite() throws(ServiceError) -> (ItemWrite, bytes: Int) {
         let item = try self.attributes()
-        var constraints = Constraints()
+        var constraints = ConstraintValidator()
         let returnsItem = self.returnsItem(&constraints)
-        try constraints.check()
+        try constraints.throwIfViolated()
         if self.kind == .put, item.isTooLarge { throw .itemTooLarge }
         let bytes = try self.checkExpressions()
         let action: ItemWrite.Action =
@@ -114,12 +115,12 @@ extension TransactionAction {
             action: action,
             condition: self.parameters.condition
         )
-        write.terms.bindings = self.bindings
-        write.terms.returnsItemOnConditionFailure = returnsItem
+        write.options.bindings = self.bindings
+        write.options.returnsItemOnConditionFailure = returnsItem
         return (write, item.size + bytes)
     }
 
-    func get() throws(ServiceError) -> TransactGet {
+    func validatedGet() throws(ServiceError) -> TransactGet {
         var get = TransactGet(table: self.table, key: try self.attributes())
         _ = try self.checkExpressions()
         get.projection = self.parameters.projection
@@ -127,10 +128,10 @@ extension TransactionAction {
         return get
     }
 
-    /// The item or key.
+    /// Returns the validated item or key.
     ///
-    /// Its faults go before those of the expressions' values, but for too many levels, which the
-    /// service looks for later.
+    /// Its errors take precedence over those in expression values, except for excessive nesting,
+    /// which DynamoDB checks later.
     private func attributes() throws(ServiceError) -> Item {
         let problem = self.parameters.itemProblem ?? self.parameters.keyProblem
         if let problem, problem.layer != .nesting { throw problem.error(.uncounted) }
@@ -149,10 +150,9 @@ extension TransactionAction {
         self.hasExpressions ? self.parameters.bindings : ExpressionBindings()
     }
 
-    /// Parses the expressions, only to refuse them in time: they are parsed again where they are
-    /// evaluated.
+    /// Parses the expressions to reject invalid ones early; they are parsed again for evaluation.
     ///
-    /// - Returns: What they add to the size of the transaction.
+    /// - Returns: Their contribution to the transaction's size.
     private func checkExpressions() throws(ServiceError) -> Int {
         guard self.hasExpressions else { return 0 }
         do throws(ExpressionError) {
@@ -161,7 +161,7 @@ extension TransactionAction {
             var update: UpdateExpression?
             if let text = self.parameters.update {
                 let parsed = try UpdateExpression(parsing: text, &names)
-                // Measured, like the figures of `requestSize`.
+                // This overhead was measured, like the constants in `requestSize`.
                 bytes += 8 + parsed.requestSize
                 update = parsed
             }

@@ -1,28 +1,29 @@
 import JSON
 
-/// The members of a TransactWriteItems or TransactGetItems, typed but not yet checked.
+/// The members of a TransactWriteItems or TransactGetItems request, parsed but not yet validated.
 ///
-/// The service looks at them in stages, of which the first that finds anything answers: JSON
-/// types; members that are missing; lengths; all else that its model says of members; elements
-/// with several actions; then values and expressions, action by action; the size of all together.
-/// Sources: the answers recorded in nubo-db/dynoxide (November 2026, two to four regions), and
-/// the checks of aws/aws-emulator-evaluation-suite.
+/// DynamoDB validates in stages and reports the first stage that fails: JSON types; missing
+/// members; lengths; other model constraints; elements with several actions; each action's values
+/// and expressions; total size.
+///
+/// The sources are the responses recorded in nubo-db/dynoxide (November 2026, two to four regions)
+/// and the checks of aws/aws-emulator-evaluation-suite.
 struct TransactionParameters {
     static let actionsMax = 100
     private static let tokenLength = 1...36
-    /// What the model says of names that may be ARNs; those of mere names are shorter.
+    /// The model's length range for a table name or ARN; plain names have a lower maximum.
     private static let tableLength = 1...1_024
 
     private let kinds: [TransactionAction.Kind]
     private let region: String?
-    /// Of the first 100 elements, in the order of the request.
+    /// The actions of the first 100 elements, in request order.
     private(set) var actions: [TransactionAction] = []
     private(set) var token: String?
     private var options: ReturnOptions
-    /// The elements of `TransactItems`; nil without it.
+    /// The number of elements in `TransactItems`, or nil if it is absent.
     private var count: Int?
-    /// Required members that are not there, and what the service tells beside them.
-    private var missing = Constraints()
+    /// The missing required members, and the other violations that DynamoDB reports with them.
+    private var missing = ConstraintValidator()
     private var isIncomplete = false
     private var hasElementWithoutAction = false
     private var hasElementWithSeveral = false
@@ -36,11 +37,11 @@ struct TransactionParameters {
         self.kinds = kinds
         self.region = reader.region
         let isWrite = kinds != [.get]
-        self.options = ReturnOptions(ofWrites: isWrite)
+        self.options = ReturnOptions(isWrite: isWrite)
         try reader.beginObject(.valueStructure(shape))
         while let name = try reader.nextMember() {
             if reader.json.isText(name, "TransactItems") {
-                guard self.count == nil else { throw reader.duplicate() }
+                guard self.count == nil else { throw reader.duplicateMemberError() }
                 var count = 0
                 try reader.beginArray(.list)
                 while try reader.nextElement() {
@@ -61,7 +62,7 @@ struct TransactionParameters {
         _ reader: inout RequestReader,
         at position: Int
     ) throws(ServiceError) {
-        // With more the request is refused for their number, whatever they are.
+        // Skip further elements, because the request will be rejected for its length anyway.
         guard position <= Self.actionsMax else { return try reader.skip() }
         guard try reader.isPresent() else {
             self.isIncomplete = true
@@ -69,7 +70,7 @@ struct TransactionParameters {
         }
         var seen: UInt8 = 0
         if try reader.kind() == .array {
-            // Without elements it is a structure without members to the service.
+            // DynamoDB treats an empty array as an empty structure.
             try reader.beginArray(.list)
             guard try !reader.nextElement() else { throw ServiceError(.serialization, "") }
         } else {
@@ -80,13 +81,13 @@ struct TransactionParameters {
                     try reader.skip()
                     continue
                 }
-                guard seen & kind.bit == 0 else { throw reader.duplicate() }
+                guard seen & kind.bit == 0 else { throw reader.duplicateMemberError() }
                 seen |= kind.bit
                 try self.readAction(&reader, kind, at: position)
             }
         }
         if seen == 0, self.kinds == [.get] {
-            self.missing.notNull(false, at: "transactItems.\(position).member.get")
+            self.missing.checkNotNull(false, at: "transactItems.\(position).member.get")
             self.isIncomplete = true
         }
         if seen == 0 { self.hasElementWithoutAction = true }
@@ -107,7 +108,7 @@ struct TransactionParameters {
                 .fieldStructure("\(kind.name)")
             )
         )
-        if !action.isComplete(&self.missing) { self.isIncomplete = true }
+        if !action.checkRequiredMembers(&self.missing) { self.isIncomplete = true }
         self.actions.append(action)
     }
 }
@@ -115,14 +116,13 @@ struct TransactionParameters {
 // MARK: Constraints
 
 extension TransactionParameters {
-    /// Checks all but the actions' values and expressions, in the service's stages: the first one
-    /// that finds anything answers.
+    /// Validates everything except values and expressions, throwing at the first stage that fails.
     func check() throws(ServiceError) -> (ReturnConsumedCapacity, tellsSizes: Bool) {
         try self.checkPresence()
         try self.checkLengths()
-        var constraints = Constraints()
+        var constraints = ConstraintValidator()
         if self.hasElementWithoutAction {
-            constraints.violate(
+            constraints.addViolation(
                 "",
                 at: "transactItems",
                 "TransactWriteRequest should contain Delete or Put or Update or ConditionCheck"
@@ -131,44 +131,44 @@ extension TransactionParameters {
             for action in self.actions { action.checkTable(in: self.region, &constraints) }
         }
         let options = self.options.check(&constraints)
-        try constraints.check()
+        try constraints.throwIfViolated()
         guard !self.hasElementWithSeveral else {
             throw .validation("TransactItems can only contain one of Check, Put, Update or Delete")
         }
         return options
     }
 
-    /// Beside what is missing the service tells more than it does otherwise.
+    /// Rejects missing members, along with the extra violations that DynamoDB then reports.
     private func checkPresence() throws(ServiceError) {
         guard self.isIncomplete || self.count == nil else { return }
         var constraints = self.missing
-        constraints.notNull(self.count != nil, at: "transactItems")
+        constraints.checkNotNull(self.count != nil, at: "transactItems")
         if let token {
-            constraints.length(of: token, in: Self.tokenLength, at: "clientRequestToken")
+            constraints.checkLength(of: token, in: Self.tokenLength, at: "clientRequestToken")
         }
         _ = self.options.check(&constraints)
-        try constraints.check()
+        try constraints.throwIfViolated()
         throw .validation("TransactItems can't be null")
     }
 
     private func checkLengths() throws(ServiceError) {
-        var constraints = Constraints()
+        var constraints = ConstraintValidator()
         if let token {
-            constraints.length(
+            constraints.checkLength(
                 token.unicodeScalars.count,
                 in: Self.tokenLength,
-                hidden: "ClientRequestToken"
+                member: "ClientRequestToken"
             )
         }
-        constraints.length(self.count ?? 0, in: 1...Self.actionsMax, hidden: "TransactItems")
+        constraints.checkLength(self.count ?? 0, in: 1...Self.actionsMax, member: "TransactItems")
         for action in self.actions {
-            constraints.length(
+            constraints.checkLength(
                 action.parameters.table?.unicodeScalars.count ?? 0,
                 in: Self.tableLength,
-                // In this form alone the elements count from 0.
-                hidden: "TransactItems.\(action.position - 1).member.\(action.kind.name).TableName"
+                // Only this message format numbers elements from 0.
+                member: "TransactItems.\(action.position - 1).member.\(action.kind.name).TableName"
             )
         }
-        try constraints.check()
+        try constraints.throwIfViolated()
     }
 }

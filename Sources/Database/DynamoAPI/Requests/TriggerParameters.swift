@@ -2,9 +2,9 @@ import HTTP
 import JSON
 import Primitives
 
-/// What requests set of event source mappings.
+/// Parses the settings of event source mappings.
 enum TriggerParameters {
-    /// The members that creating and updating one have.
+    /// The members shared by the create and update requests.
     static let members = """
             UUID string, EventSourceArn string, FunctionName string(1..256), Enabled boolean
             BatchSize integer(1..10000), FilterCriteria
@@ -37,7 +37,7 @@ enum TriggerParameters {
         guard !text.isEmpty else { return nil }
         if FailureDestination(arn: text) != nil { return text }
         guard text.hasPrefix("arn:"), !text.split(separator: ":").contains("function") else {
-            return try FunctionName.checked(text)
+            return try FunctionName.validated(text)
         }
         throw .invalidTrigger(
             "\(text) is not a valid failure destination; use the ARN of a standard SQS queue, a "
@@ -54,7 +54,7 @@ enum TriggerParameters {
         try self.rejectUnsupported(tree)
         var changes: [TriggerChange] = []
         if let name = tree.string("FunctionName") {
-            changes.append(.function(try FunctionName.checked(name)))
+            changes.append(.function(try FunctionName.validated(name)))
             if let text = FunctionName.qualified(name) { changes.append(.qualifiedFunction(text)) }
         }
         let numbers: [(String, (Int) -> TriggerChange)] = [
@@ -100,12 +100,12 @@ enum TriggerParameters {
     }
 }
 
-/// What a trigger's function is named by.
+/// Parses the name, ARN or URL that identifies a trigger's function.
 enum FunctionName {
-    /// The name alone, of an ARN or a part of one; an address as it is.
-    static func checked(_ text: String) throws(ServiceError) -> String {
+    /// Validates an identifier and returns its function name; a URL is returned unchanged.
+    static func validated(_ text: String) throws(ServiceError) -> String {
         if text.contains("://") {
-            do throws(FunctionAddress.Fault) {
+            do throws(FunctionAddress.ParseError) {
                 _ = try FunctionAddress(text)
             } catch {
                 throw .invalidTrigger(error.text)
@@ -113,30 +113,30 @@ enum FunctionName {
             return text
         }
         // A name, a part of an ARN or all of it, perhaps with an alias.
-        let (parts, place) = self.split(text)
+        let (parts, index) = self.split(text)
         // Text such as localhost:9000 is an address without its scheme, not a function's version.
-        let isName = place > 0 || parts.count == 1 || parts.count == 2 && parts[0] != "localhost"
-        guard isName, PlainName.isOne(parts[place]) else {
+        let isName = index > 0 || parts.count == 1 || parts.count == 2 && parts[0] != "localhost"
+        guard isName, PlainName.isValid(parts[index]) else {
             throw .invalidTrigger(
                 "\(text) is not a valid function: a name has up to 64 letters, digits, - and _, "
                     + "and an address begins with http://"
             )
         }
-        return parts[place]
+        return parts[index]
     }
 
-    /// Returns a checked text as `FunctionArn` must repeat it, or nil if the name says it all.
+    /// Returns the form that `FunctionArn` must echo, or nil if the plain name suffices.
     static func qualified(_ text: String) -> String? {
         guard !text.contains("://") else { return nil }
         if text.hasPrefix("arn:") { return text }
-        let (parts, place) = self.split(text)
-        return self.qualifier(text).map { "\(parts[place]):\($0)" }
+        let (parts, index) = self.split(text)
+        return self.qualifier(text).map { "\(parts[index]):\($0)" }
     }
 
     /// Returns the alias or version that follows the name.
     static func qualifier(_ text: String) -> String? {
-        let (parts, place) = self.split(text)
-        return parts.dropFirst(place + 1).first
+        let (parts, index) = self.split(text)
+        return parts.dropFirst(index + 1).first
     }
 
     /// Splits a text at its colons, and finds the position of the name.

@@ -1,6 +1,7 @@
-/// Which parts of a table an UpdateTable would change: the service changes one at a time.
+/// The settings that an UpdateTable request changes, most of which DynamoDB allows only one at a
+/// time.
 ///
-/// Source: findings 174, 224, 382, 433 and 456 of ack-api-quirks, run against the service in
+/// The source is findings 174, 224, 382, 433 and 456 of ack-api-quirks, run against DynamoDB in
 /// October 2026.
 struct UpdateTableParts {
     /// The settings replication mode, which may accompany any other change.
@@ -44,8 +45,9 @@ struct UpdateTableParts {
     var changesSomething: Bool { self.count > 0 || self.mode }
     var changesReplicasAlone: Bool { self.replicas && self.count == 1 }
 
-    /// The refusal of a request that changes nothing; what it has is not in the list.
-    static func nothing(_ tree: RequestTree) -> ServiceError {
+    /// Returns the error for a request without changes, which omits `MultiRegionConsistency` if it
+    /// was given.
+    static func noChangeError(_ tree: RequestTree) -> ServiceError {
         let members = [
             "ProvisionedThroughput", "BillingMode", "UpdateStreamEnabled",
             "GlobalSecondaryIndexUpdates", "SSESpecification", "ReplicaUpdates",
@@ -57,11 +59,11 @@ struct UpdateTableParts {
         )
     }
 
-    func checkTogether() throws(ServiceError) {
-        if let fault = self.fault() { throw .invalid(fault) }
+    func checkCompatible() throws(ServiceError) {
+        if let message = self.conflict() { throw .invalid(message) }
     }
 
-    private func fault() -> String? {
+    private func conflict() -> String? {
         let isAlone = self.count == 1
         let exclusive = " modification must be the only operation in the request"
         if self.replicas, !isAlone { return "Replica" + exclusive }

@@ -1,55 +1,57 @@
 import HTTP
 
-/// How an operation words its refusals.
+/// The format of an operation's validation errors.
 ///
-/// Since June 2026 the service's front end for single writes counts what it finds itself, as
-/// `1 validation error detected: …`, where it used to say the sentence alone; reads and batches
-/// still do. What the storage nodes find (keys, sizes, paths) is told as ever. Source: the captures
-/// of nubo-db/dynamodb-conformance and paritysuite/dynamodb-conformance, June to October 2026.
+/// Since June 2026, DynamoDB's front end prefixes its errors for single-item writes with `1
+/// validation error detected: `. Reads and batches have no prefix, nor do errors from the storage
+/// nodes (keys, sizes, paths).
+///
+/// The sources are the captures of nubo-db/dynamodb-conformance and
+/// paritysuite/dynamodb-conformance, June to October 2026.
 enum ValidationStyle: Sendable {
     /// PutItem, UpdateItem and DeleteItem.
     case counted
-    /// TransactWriteItems and TransactGetItems: the newer words, without the count.
+    /// TransactWriteItems and TransactGetItems, which use the newer messages without the prefix.
     case uncounted
     /// All others.
     case plain
 
     func error(_ message: String) -> ServiceError {
-        self == .counted ? .counted(message) : .validation(message)
+        self == .counted ? .singleViolation(message) : .validation(message)
     }
 }
 
 extension ServiceError {
-    /// What the service says of most parameters that do not fit.
+    /// Returns a validation error with the prefix "One or more parameter values were invalid".
     public static func invalid(_ message: String) -> ServiceError {
         .validation(AttributeReader.invalid + message)
     }
 }
 
 /// The first rule that an attribute's value breaks.
-struct AttributeProblem: Equatable, Sendable {
-    /// Which of the service's layers finds it.
+struct AttributeViolation: Equatable, Sendable {
+    /// The DynamoDB validation layer that detects a violation.
     enum Layer: Sendable {
-        /// A value without a type, or with two: never counted.
+        /// A value with no type or several types, whose error never has the count prefix.
         case shape
         case content
-        /// Told alone even of an expression's value.
+        /// An invalid number, whose error never names the expression placeholder.
         case number
-        /// Told alone even of an expression's value.
+        /// Excessive nesting, whose error never names the expression placeholder.
         case nesting
     }
 
     var text: String
     var layer: Layer = .content
 
-    /// The refusal when the value is an attribute of an item or key.
+    /// Returns the error for an attribute of an item or key.
     func error(_ style: ValidationStyle) -> ServiceError {
         self.layer == .shape ? .validation(self.text) : style.error(self.text)
     }
 
-    /// The refusal when the value is that of a placeholder.
+    /// Returns the error for an expression attribute value.
     func error(of placeholder: [UInt8], _ style: ValidationStyle) -> ServiceError {
-        // Of values that cannot exist writes and transactions do not say whose they are.
+        // For invalid content, writes and transactions do not name the placeholder.
         guard self.layer == .shape || self.layer == .content && style == .plain else {
             return style.error(self.text)
         }

@@ -16,7 +16,7 @@ public struct VectorIndexRequest: Equatable, Sendable {
     /// The request's `AttributeDefinitions`.
     private let definitions: [KeyAttribute]
 
-    init(_ tree: RequestTree, _ definitions: [NamedType]) throws(ServiceError) {
+    init(_ tree: RequestTree, _ definitions: [KeyAttributeDefinition]) throws(ServiceError) {
         let index = IndexParameters(tree)
         self.name = index.name
         self.attribute = Array(
@@ -83,7 +83,7 @@ public struct VectorIndexRequest: Equatable, Sendable {
     static func definitions(in tree: RequestTree, for table: KeySchema) throws(ServiceError)
         -> [IndexDefinition]
     {
-        let (entries, attributes) = (tree.structures("VectorIndexes") ?? [], NamedType.all(tree))
+        let (entries, attributes) = (tree.structures("VectorIndexes") ?? [], KeyAttributeDefinition.parseAll(tree))
         guard entries.count <= TableLimits.vectorIndexesMax else { throw .tooManyVectorIndexes }
         return try entries.map { (entry) throws(ServiceError) in
             try VectorIndexRequest(entry, attributes ?? []).definition(for: table)
@@ -91,7 +91,7 @@ public struct VectorIndexRequest: Equatable, Sendable {
     }
 
     /// Reads one entry of `VectorIndexUpdates`.
-    static func update(_ entry: RequestTree, _ definitions: [NamedType]) throws(ServiceError)
+    static func update(_ entry: RequestTree, _ definitions: [KeyAttributeDefinition]) throws(ServiceError)
         -> IndexUpdate
     {
         switch (entry.structure("Create"), entry.structure("Delete")) {
@@ -108,7 +108,7 @@ public struct VectorIndexRequest: Equatable, Sendable {
 }
 
 extension VectorDistance {
-    static let names = ChoiceTable<VectorDistance>([
+    static let names = EnumNameTable<VectorDistance>([
         ("COSINE", .cosine), ("DOT_PRODUCT", .dotProduct), ("EUCLIDEAN", .euclidean),
     ])
 }

@@ -13,12 +13,12 @@ public struct BulkUsage: Sendable {
 
     public init() {}
 
-    /// An item that was written, or that a condition met; none counts as a small one.
+    /// Bills an item that was written or checked by a condition; a missing item costs the minimum.
     public mutating func add(_ item: Item?) {
         self.tableBytes += max(Self.unitBytes, item?.size ?? 0)
     }
 
-    /// What indexes took, by the `ConsumedCapacity` of a put or a batch.
+    /// Adds the index usage from the `ConsumedCapacity` of a put or batch.
     public mutating func add(consumed: JSONValue?) {
         guard let consumed = consumed?.array?.first ?? consumed else { return }
         for (number, kind) in Self.kinds.enumerated() {

@@ -3,7 +3,7 @@ public import DynamoAPI
 import Expressions
 public import JSON
 
-/// `FilterSpecification`: which items an export has, and what of them.
+/// An export's `FilterSpecification`, which selects items and attributes.
 public struct ExportFilter: Sendable {
     private var bounds: KeyBounds?
     private var filter: ConditionExpression?
@@ -29,7 +29,7 @@ public struct ExportFilter: Sendable {
                 sort: selection.sort
             )
         } catch {
-            throw .key(error)
+            throw .invalidKey(error)
         }
     }
 
@@ -54,9 +54,9 @@ public struct ExportFilter: Sendable {
     }
 
     /// Whether the key condition holds: only such items are billed.
-    public func reads(_ key: ItemKey) -> Bool { self.bounds?.contains(key.bytes) ?? true }
+    public func matchesKey(_ key: ItemKey) -> Bool { self.bounds?.contains(key.bytes) ?? true }
 
-    public func keeps(_ item: Item) -> Bool { self.filter?.evaluate(on: item) ?? true }
+    public func matchesFilter(_ item: Item) -> Bool { self.filter?.evaluate(on: item) ?? true }
 
     public func projected(_ item: Item) -> Item { self.projection?.apply(to: item) ?? item }
 }

@@ -3,7 +3,7 @@ import DynamoAPI
 import JSON
 public import Primitives
 
-/// What the lines of an export are written in.
+/// The output format of an export.
 public enum ExportFormat: String, Sendable {
     case json = "DYNAMODB_JSON"
     case ion = "ION"

@@ -1,7 +1,7 @@
 public import JSON
 public import Primitives
 
-/// Where the objects of one export lie in its bucket, and what its manifests say.
+/// The S3 keys and manifests of one export.
 public struct ExportLayout: Sendable {
     /// A line of `manifest-files.json`.
     public struct DataFile: Sendable {
@@ -33,7 +33,7 @@ public struct ExportLayout: Sendable {
         self.since = order["since"]?.uint64.map { WallTime(nanoseconds: $0) }
     }
 
-    /// `PREFIX/AWSDynamoDB/`, below which the service writes whatever it writes.
+    /// Returns `PREFIX/AWSDynamoDB/`, under which DynamoDB writes all its output.
     static func root(_ prefix: String?) -> String {
         guard let prefix, !prefix.isEmpty else { return "AWSDynamoDB/" }
         return prefix + (prefix.utf8.last == UInt8(ascii: "/") ? "" : "/") + "AWSDynamoDB/"
@@ -49,16 +49,16 @@ public struct ExportLayout: Sendable {
     public var showsOldImages: Bool { self.view == "NEW_AND_OLD_IMAGES" }
     public var startTime: WallTime { WallTime(nanoseconds: self.order["startTime"]?.uint64 ?? 0) }
 
-    /// Of `_started` and the manifests.
+    /// Returns the S3 key of a file in the export's folder, such as `_started` or a manifest.
     public func key(_ name: String) -> String {
         "\(self.root)\(self.arn.split(separator: "/").last ?? "")/\(name)"
     }
 
-    /// Looks drawn by chance, and is the same when an export is begun again.
+    /// Returns a data file's key, which looks random but is stable when an export restarts.
     public func dataKey(_ number: Int) -> String {
         let letters = Array("abcdefghijklmnopqrstuvwxyz234567".utf8)
-        let name = (0..<26).map { place in
-            let seed = Array("\(self.arn) \(number) \(place)".utf8)
+        let name = (0..<26).map { position in
+            let seed = Array("\(self.arn) \(number) \(position)".utf8)
             return letters[Int(seed.withUnsafeBytes { XXHash64.hash($0) } % 32)]
         }
         let ending = self.format == .ion ? "ion" : "json"
@@ -78,10 +78,10 @@ public struct ExportLayout: Sendable {
     }
 
     /// `manifest-summary.json`.
-    public func summary(moment: WallTime, endTime: WallTime, itemCount: Int, billedBytes: Int)
+    public func summary(exportTime: WallTime, endTime: WallTime, itemCount: Int, billedBytes: Int)
         -> [UInt8]
     {
-        func text(_ time: WallTime) -> JSONValue { .string(Timestamp.label(time) + "Z") }
+        func text(_ time: WallTime) -> JSONValue { .string(TimestampFormat.label(time) + "Z") }
         var summary: JSONValue = [:]
         summary["version"] = self.since == nil ? "2020-06-30" : "2023-08-01"
         summary["exportArn"] = .string(self.arn)
@@ -90,7 +90,7 @@ public struct ExportLayout: Sendable {
         summary["tableArn"] = self.order["tableArn"]
         summary["tableId"] = self.order["tableId"]
         summary["exportFromTime"] = self.since.map(text)
-        summary[self.since == nil ? "exportTime" : "exportToTime"] = text(moment)
+        summary[self.since == nil ? "exportTime" : "exportToTime"] = text(exportTime)
         summary["s3Bucket"] = self.request["S3Bucket"]
         summary["s3Prefix"] = self.request["S3Prefix"] ?? JSONValue.null
         summary["s3SseAlgorithm"] = self.request["S3SseAlgorithm"] ?? .string("AES256")

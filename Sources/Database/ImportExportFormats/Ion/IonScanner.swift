@@ -5,8 +5,8 @@ import Primitives
 struct IonScanner {
     private let bytes: UnsafeBufferPointer<UInt8>
     private(set) var offset: Int
-    /// It has looked for a byte that is not there, so an error may be one of missing bytes.
-    private(set) var hasMetEnd = false
+    /// Whether the scanner ran out of input, so that an error may only mean truncation.
+    private(set) var reachedEnd = false
 
     init(_ bytes: UnsafeBufferPointer<UInt8>, at offset: Int) {
         self.bytes = bytes
@@ -15,14 +15,14 @@ struct IonScanner {
 
     mutating func peek(_ ahead: Int = 0) throws(FormatError) -> UInt8 {
         guard self.offset + ahead < self.bytes.count else {
-            self.hasMetEnd = true
+            self.reachedEnd = true
             throw FormatError("Unexpected end of item")
         }
         return self.bytes[self.offset + ahead]
     }
 
-    /// Passes over a text if it comes next.
-    mutating func take(_ text: StaticString) throws(FormatError) -> Bool {
+    /// Consumes `text` if it comes next.
+    mutating func consume(_ text: StaticString) throws(FormatError) -> Bool {
         for index in 0..<text.utf8CodeUnitCount {
             guard try self.peek(index) == text.utf8Start[index] else { return false }
         }
@@ -30,14 +30,14 @@ struct IonScanner {
         return true
     }
 
-    /// The same, behind white space and comments.
-    mutating func takeToken(_ text: StaticString) throws(FormatError) -> Bool {
+    /// Skips whitespace and comments, then consumes `text` if it comes next.
+    mutating func consumeToken(_ text: StaticString) throws(FormatError) -> Bool {
         try self.skipSpace()
-        return try self.take(text)
+        return try self.consume(text)
     }
 
     mutating func expect(_ text: StaticString) throws(FormatError) {
-        guard try self.takeToken(text) else { throw FormatError("Expected character \(text)") }
+        guard try self.consumeToken(text) else { throw FormatError("Expected character \(text)") }
     }
 
     mutating func skipSpace() throws(FormatError) {
@@ -47,10 +47,10 @@ struct IonScanner {
     }
 
     mutating func skipComment() throws(FormatError) -> Bool {
-        if try self.take("//") {
-            while try !self.takeLineEnding() { self.offset += 1 }
-        } else if try self.take("/*") {
-            while try !self.take("*/") { self.offset += 1 }
+        if try self.consume("//") {
+            while try !self.consumeLineEnding() { self.offset += 1 }
+        } else if try self.consume("/*") {
+            while try !self.consume("*/") { self.offset += 1 }
         } else {
             return false
         }
@@ -58,13 +58,13 @@ struct IonScanner {
     }
 
     /// Consumes LF, CR LF or CR if one comes next.
-    private mutating func takeLineEnding() throws(FormatError) -> Bool {
-        let hasCarriageReturn = try self.take("\r")
-        return try self.take("\n") || hasCarriageReturn
+    private mutating func consumeLineEnding() throws(FormatError) -> Bool {
+        let hasCarriageReturn = try self.consume("\r")
+        return try self.consume("\n") || hasCarriageReturn
     }
 
-    /// The bytes from here on that are of a kind.
-    mutating func run(of isPart: (UInt8) -> Bool) throws(FormatError) -> [UInt8] {
+    /// Consumes and returns the bytes that satisfy a predicate.
+    mutating func consume(while isPart: (UInt8) -> Bool) throws(FormatError) -> [UInt8] {
         let start = self.offset
         while isPart(try self.peek()) { self.offset += 1 }
         return Array(self.bytes[start..<self.offset])
@@ -72,9 +72,9 @@ struct IonScanner {
 
     /// A string, short or long; nil if none comes next.
     mutating func string() throws(FormatError) -> [UInt8]? {
-        if try self.take("\"") { return try self.text(upTo: "\"") }
+        if try self.consume("\"") { return try self.text(upTo: "\"") }
         var joined: [UInt8]?
-        while try self.takeToken("\'\'\'") {
+        while try self.consumeToken("\'\'\'") {
             let text = try self.text(upTo: "\'\'\'")
             if joined == nil { joined = text } else { joined? += text }
         }
@@ -83,21 +83,21 @@ struct IonScanner {
 
     /// A symbol, with or without quotes; nil if none comes next.
     mutating func symbol() throws(FormatError) -> [UInt8]? {
-        if try self.take("'") { return try self.text(upTo: "'") }
+        if try self.consume("'") { return try self.text(upTo: "'") }
         let first = try self.peek()
-        return first.isOfIdentifier && !first.isDigit ? try self.run { $0.isOfIdentifier } : nil
+        return first.isIdentifierByte && !first.isDigit ? try self.consume { $0.isIdentifierByte } : nil
     }
 
     private mutating func text(upTo end: StaticString) throws(FormatError) -> [UInt8] {
         var text: [UInt8] = []
         let closing = end.utf8Start[0]
         while true {
-            let plain = try self.run {
+            let plain = try self.consume {
                 $0 != closing && $0 != .backslash && $0 != .lineFeed
                     && ($0 != .carriageReturn || end.utf8CodeUnitCount == 1)
             }
             if text.isEmpty { text = plain } else { text += plain }
-            if try self.take(end) { return text }
+            if try self.consume(end) { return text }
             let byte = try self.peek()
             self.offset += 1
             if byte == .backslash {
@@ -106,7 +106,7 @@ struct IonScanner {
                 throw FormatError("Unterminated string at the end of a line")
             } else if byte == .carriageReturn {
                 // In a long string, CR LF and CR both stand for LF.
-                _ = try self.take("\n")
+                _ = try self.consume("\n")
                 text.append(.lineFeed)
             } else {
                 text.append(byte)
@@ -114,9 +114,9 @@ struct IonScanner {
         }
     }
 
-    /// What follows a backslash; nil for the end of a line.
+    /// Reads the escape after a backslash; returns nil for a line continuation.
     private mutating func escape() throws(FormatError) -> Unicode.Scalar? {
-        if try self.takeLineEnding() { return nil }
+        if try self.consumeLineEnding() { return nil }
         let letter = Unicode.Scalar(try self.peek())
         self.offset += 1
         var code: UInt32
@@ -131,7 +131,7 @@ struct IonScanner {
             }
             return Unicode.Scalar(control.byte)
         }
-        if (0xD800..<0xDC00).contains(code), try self.take("\\u") {
+        if (0xD800..<0xDC00).contains(code), try self.consume("\\u") {
             let low = try self.hexadecimal(4) &- 0xDC00
             if low < 0x400 { code = 0x10000 + (code - 0xD800) << 10 + low }
         }

@@ -1,9 +1,9 @@
 import JSON
 
-/// Puts one record of Ion's text into DynamoDB's JSON.
+/// Translates one record of Ion text into DynamoDB JSON.
 ///
-/// It takes the types that the service takes: string, decimal, bool, blob, null, list, struct, and
-/// lists annotated as sets. Even an integer is none of them.
+/// Like DynamoDB, it accepts string, decimal, bool, blob, null, list, struct and lists annotated as
+/// sets. Integers are not accepted.
 struct IonTranslator: ~Copyable {
     private static let depthMax = 100
     private static let unsupported = FormatError(
@@ -17,35 +17,35 @@ struct IonTranslator: ~Copyable {
         self.scanner = IonScanner(bytes, at: offset)
     }
 
-    /// The next record; nil after one of the things that may stand between records.
+    /// Returns the next record, or nil after consuming a separator or comment.
     mutating func next() throws(FormatError) -> [UInt8]? {
-        guard try self.scanner.take("{") else {
+        guard try self.scanner.consume("{") else {
             // The developer guide also shows records as the elements of a list.
             for between: StaticString in ["$ion_1_0", "[", ",", "]"]
-            where try self.scanner.take(between) {
+            where try self.scanner.consume(between) {
                 return nil
             }
             if try self.scanner.skipComment() { return nil }
             let isBinary = try self.scanner.peek() == 0xE0
             throw FormatError(isBinary ? "Expected Ion text, not binary Ion" : "Unexpected token")
         }
-        try self.fields { (ion, name) throws(FormatError) in
+        try self.translateFields { (ion, name) throws(FormatError) in
             if name.elementsEqual("ConditionExpression".utf8) { return try ion.string() }
-            guard try ion.scanner.takeToken("{") else { return try ion.value(depth: 1) }
+            guard try ion.scanner.consumeToken("{") else { return try ion.translateValue(depth: 1) }
             let isOfNames = name.elementsEqual("ExpressionAttributeNames".utf8)
-            try ion.fields { (ion, _) throws(FormatError) in
-                if isOfNames { try ion.string() } else { try ion.value(depth: 1) }
+            try ion.translateFields { (ion, _) throws(FormatError) in
+                if isOfNames { try ion.string() } else { try ion.translateValue(depth: 1) }
             }
         }
         return self.json.bytes
     }
 
     /// The rest of a struct.
-    private mutating func fields(
+    private mutating func translateFields(
         _ value: (inout IonTranslator, _ name: [UInt8]) throws(FormatError) -> Void
     ) throws(FormatError) {
         self.json.beginObject()
-        while try !self.scanner.takeToken("}") {
+        while try !self.scanner.consumeToken("}") {
             var text = try self.scanner.string()
             if text == nil { text = try self.scanner.symbol() }
             guard let name = text else { throw FormatError("Expected the name of a field") }
@@ -53,7 +53,7 @@ struct IonTranslator: ~Copyable {
             try self.scanner.expect(":")
             try self.scanner.skipSpace()
             try value(&self, name)
-            if try self.scanner.takeToken(",") { continue }
+            if try self.scanner.consumeToken(",") { continue }
             try self.scanner.expect("}")
             break
         }
@@ -61,20 +61,20 @@ struct IonTranslator: ~Copyable {
     }
 
     /// The rest of a list.
-    private mutating func elements(_ value: (inout IonTranslator) throws(FormatError) -> Void)
+    private mutating func translateElements(_ value: (inout IonTranslator) throws(FormatError) -> Void)
         throws(FormatError)
     {
         self.json.beginArray()
-        while try !self.scanner.takeToken("]") {
+        while try !self.scanner.consumeToken("]") {
             try value(&self)
-            if try self.scanner.takeToken(",") { continue }
+            if try self.scanner.consumeToken(",") { continue }
             try self.scanner.expect("]")
             break
         }
         self.json.endArray()
     }
 
-    private mutating func value(depth: Int) throws(FormatError) {
+    private mutating func translateValue(depth: Int) throws(FormatError) {
         guard depth <= Self.depthMax else { throw FormatError("Values are nested too deeply") }
         self.json.beginObject()
         let first = try self.scanner.peek()
@@ -83,45 +83,45 @@ struct IonTranslator: ~Copyable {
         } else if first.isDigit || first == UInt8(ascii: "-") {
             self.json.name("N")
             try self.decimal()
-        } else if try self.scanner.take("[") {
+        } else if try self.scanner.consume("[") {
             self.json.name("L")
-            try self.elements { (ion) throws(FormatError) in try ion.value(depth: depth + 1) }
+            try self.translateElements { (ion) throws(FormatError) in try ion.translateValue(depth: depth + 1) }
         } else if first == UInt8(ascii: "{"), try self.scanner.peek(1) == first {
             self.json.name("B")
             try self.blob()
-        } else if try self.scanner.take("{") {
+        } else if try self.scanner.consume("{") {
             self.json.name("M")
-            try self.fields { (ion, _) throws(FormatError) in try ion.value(depth: depth + 1) }
+            try self.translateFields { (ion, _) throws(FormatError) in try ion.translateValue(depth: depth + 1) }
         } else {
-            try self.word(isQuoted: first == .apostrophe)
+            try self.translateSymbol(isQuoted: first == .apostrophe)
         }
         self.json.endObject()
     }
 
     /// A keyword, or an annotation with its set.
-    private mutating func word(isQuoted: Bool) throws(FormatError) {
+    private mutating func translateSymbol(isQuoted: Bool) throws(FormatError) {
         let word = String(decoding: try self.scanner.symbol() ?? [], as: UTF8.self)
         switch word {
         case "true" where !isQuoted, "false" where !isQuoted:
             self.json.member("BOOL", word == "true")
         case "null" where !isQuoted:
-            if try self.scanner.take("."), try !self.scanner.take("null") { throw Self.unsupported }
+            if try self.scanner.consume("."), try !self.scanner.consume("null") { throw Self.unsupported }
             self.json.member("NULL", true)
-        case "$dynamodb_SS": try self.set("SS") { (ion) throws(FormatError) in try ion.string() }
-        case "$dynamodb_NS": try self.set("NS") { (ion) throws(FormatError) in try ion.decimal() }
-        case "$dynamodb_BS": try self.set("BS") { (ion) throws(FormatError) in try ion.blob() }
+        case "$dynamodb_SS": try self.translateSet("SS") { (ion) throws(FormatError) in try ion.string() }
+        case "$dynamodb_NS": try self.translateSet("NS") { (ion) throws(FormatError) in try ion.decimal() }
+        case "$dynamodb_BS": try self.translateSet("BS") { (ion) throws(FormatError) in try ion.blob() }
         default: throw Self.unsupported
         }
     }
 
-    private mutating func set(
+    private mutating func translateSet(
         _ code: StaticString,
         _ member: (inout IonTranslator) throws(FormatError) -> Void
     ) throws(FormatError) {
         try self.scanner.expect("::")
         try self.scanner.expect("[")
         self.json.name(code)
-        try self.elements(member)
+        try self.translateElements(member)
     }
 
     private mutating func string() throws(FormatError) {
@@ -130,7 +130,7 @@ struct IonTranslator: ~Copyable {
     }
 
     private mutating func decimal() throws(FormatError) {
-        var text = try self.scanner.run { $0.isOfIdentifier || "+-.".utf8.contains($0) }
+        var text = try self.scanner.consume { $0.isIdentifierByte || "+-.".utf8.contains($0) }
         text.removeAll { $0 == UInt8(ascii: "_") }
         // With an `e` it is a float, and with neither a point nor a `d` an integer.
         let exponent = text.firstIndex { $0 | 0x20 == UInt8(ascii: "d") }
@@ -142,11 +142,11 @@ struct IonTranslator: ~Copyable {
     }
 
     private mutating func blob() throws(FormatError) {
-        guard try self.scanner.take("{{") else { throw FormatError("Expected a blob") }
-        var text = try self.scanner.run {
-            $0.isOfIdentifier || $0.isSpace || "+/=".utf8.contains($0)
+        guard try self.scanner.consume("{{") else { throw FormatError("Expected a blob") }
+        var text = try self.scanner.consume {
+            $0.isIdentifierByte || $0.isSpace || "+/=".utf8.contains($0)
         }
-        guard try self.scanner.take("}}") else { throw Self.unsupported }
+        guard try self.scanner.consume("}}") else { throw Self.unsupported }
         text.removeAll { $0.isSpace }
         self.json.string(text)
     }

@@ -1,7 +1,7 @@
 import DataModel
 import Primitives
 
-/// Writes items in Ion's text, spelled as in the service's exports.
+/// Writes items as Ion text, formatted as in DynamoDB's exports.
 enum IonWriter {
     /// The control characters that have a letter of their own.
     static let controls: [(byte: UInt8, letter: Unicode.Scalar)] = [
@@ -14,15 +14,15 @@ enum IonWriter {
         for (index, entry) in entries.enumerated() {
             if index > 0 { out.append(UInt8(ascii: ",")) }
             let name = entry.value.bytes[entry.nameRange]
-            if self.needsQuotes(name) { self.quoted(name, .apostrophe, &out) } else { out += name }
+            if self.needsQuotes(name) { self.appendQuoted(name, .apostrophe, &out) } else { out += name }
             out.append(UInt8(ascii: ":"))
-            self.value(entry.value, &out)
+            self.appendValue(entry.value, &out)
         }
         out.append(UInt8(ascii: "}"))
     }
 
     private static func needsQuotes(_ name: ArraySlice<UInt8>) -> Bool {
-        guard let first = name.first, !first.isDigit, name.allSatisfy(\.isOfIdentifier) else {
+        guard let first = name.first, !first.isDigit, name.allSatisfy(\.isIdentifierByte) else {
             return true
         }
         // `$10` would be the symbol of that number.
@@ -30,47 +30,47 @@ enum IonWriter {
         return name.count <= 5 && self.keywords.contains(name)
     }
 
-    private static func value(_ value: PackedValue, _ out: inout [UInt8]) {
+    private static func appendValue(_ value: PackedValue, _ out: inout [UInt8]) {
         switch value.type {
         case .null: out += "null".utf8
         case .bool: out += (value.bool == true ? "true" : "false").utf8
-        case .number, .string, .binary: self.scalar(value.bytes[value.payload], value.type, &out)
+        case .number, .string, .binary: self.appendScalar(value.bytes[value.payload], value.type, &out)
         case .map: self.append(value.entries, to: &out)
         case .list:
             out.append(UInt8(ascii: "["))
             for (index, element) in value.elements.enumerated() {
                 if index > 0 { out.append(UInt8(ascii: ",")) }
-                self.value(element, &out)
+                self.appendValue(element, &out)
             }
             out.append(UInt8(ascii: "]"))
         case .stringSet, .numberSet, .binarySet:
             out += "$dynamodb_\(value.type.code)::[".utf8
             for (index, member) in value.members.enumerated() {
                 if index > 0 { out.append(UInt8(ascii: ",")) }
-                self.scalar(value.bytes[member], value.type.memberType, &out)
+                self.appendScalar(value.bytes[member], value.type.memberType, &out)
             }
             out.append(UInt8(ascii: "]"))
         }
     }
 
-    private static func scalar(
+    private static func appendScalar(
         _ bytes: ArraySlice<UInt8>,
         _ type: AttributeType?,
         _ out: inout [UInt8]
     ) {
         if type == .number {
-            self.decimal(bytes.withUnsafeBytes { DecimalNumber(trusted: $0) }, &out)
+            self.appendDecimal(bytes.withUnsafeBytes { DecimalNumber(trusted: $0) }, &out)
         } else if type == .binary {
             out += "{{".utf8
             out += Base64.encoded(Array(bytes))
             out += "}}".utf8
         } else {
-            self.quoted(bytes, .quote, &out)
+            self.appendQuoted(bytes, .quote, &out)
         }
     }
 
     /// `103.`, `6d2`, `0.25`, `15d-8`: no zero at the end, and at most five behind the point.
-    private static func decimal(_ number: DecimalNumber, _ out: inout [UInt8]) {
+    private static func appendDecimal(_ number: DecimalNumber, _ out: inout [UInt8]) {
         let start = out.count
         number.appendText(to: &out)
         let zero = UInt8(ascii: "0")
@@ -89,7 +89,7 @@ enum IonWriter {
         out += "d-\(scale)".utf8
     }
 
-    private static func quoted(_ text: ArraySlice<UInt8>, _ quote: UInt8, _ out: inout [UInt8]) {
+    private static func appendQuoted(_ text: ArraySlice<UInt8>, _ quote: UInt8, _ out: inout [UInt8]) {
         out.append(quote)
         var rest = text
         while let index = rest.firstIndex(where: { $0 < 0x20 || $0 == quote || $0 == .backslash }) {

@@ -1,17 +1,17 @@
-/// Cuts a text that arrives in any pieces into rows and fields, by RFC 4180.
+/// An incremental CSV parser that follows RFC 4180.
 ///
-/// Lines may end with LF alone, and empty ones are passed over. After an error, reading goes on
-/// with the next line.
+/// Lines may end with LF alone, and empty lines are skipped. After an error, parsing resumes on the
+/// next line.
 public struct CSVReader {
     private enum Row {
-        case whole([[UInt8]], end: Int)
-        case cutOff
+        case complete([[UInt8]], end: Int)
+        case incomplete
         case malformed(String, at: Int)
     }
 
     private let delimiter: UInt8
     private var input = InputBuffer()
-    /// Where the row last given or refused began, from 1.
+    /// The one-based line on which the last returned or rejected row began.
     public private(set) var line = 0
 
     public init(delimiter: UInt8 = 0x2C) { self.delimiter = delimiter }
@@ -26,17 +26,17 @@ public struct CSVReader {
         while self.input.isReady {
             self.line = self.input.line
             let start = self.input.start
-            switch self.input.bytes.withUnsafeBufferPointer({ self.row($0, from: start) }) {
-            case .whole(let fields, let end):
+            switch self.input.bytes.withUnsafeBufferPointer({ self.parseRow($0, from: start) }) {
+            case .complete(let fields, let end):
                 let isText = Self.isUTF8(self.input.bytes[start..<end])
                 let isEmpty = fields == [[]] && self.input.bytes[start] != .quote
-                self.input.take(upTo: end)
+                self.input.consume(upTo: end)
                 guard isText else { throw FormatError("The row is not valid UTF-8") }
                 if !isEmpty { return fields }
-            case .cutOff where self.input.isFinished:
+            case .incomplete where self.input.isFinished:
                 self.input.skipLine(from: start)
                 throw FormatError("A quoted field has no closing quote")
-            case .cutOff:
+            case .incomplete:
                 try self.input.awaitMore()
                 return nil
             case .malformed(let message, let index):
@@ -51,17 +51,17 @@ public struct CSVReader {
         (try? UTF8Span(validating: bytes.span)) != nil
     }
 
-    private func row(_ bytes: UnsafeBufferPointer<UInt8>, from start: Int) -> Row {
+    private func parseRow(_ bytes: UnsafeBufferPointer<UInt8>, from start: Int) -> Row {
         var fields: [[UInt8]] = []
         var index = start
         while index < bytes.count {
             let begin = index
             var field: [UInt8]
             if bytes[index] == .quote {
-                guard let quoted = Self.quoted(bytes, &index) else { return .cutOff }
+                guard let quoted = Self.parseQuoted(bytes, &index) else { return .incomplete }
                 field = quoted
                 if bytes[index] == .carriageReturn {
-                    guard index + 1 < bytes.count else { return .cutOff }
+                    guard index + 1 < bytes.count else { return .incomplete }
                     if bytes[index + 1] == .lineFeed { index += 1 }
                 }
             } else {
@@ -69,13 +69,13 @@ public struct CSVReader {
                     bytes[index] != .quote
                 {
                     index += 1
-                    guard index < bytes.count else { return .cutOff }
+                    guard index < bytes.count else { return .incomplete }
                 }
                 field = Array(bytes[begin..<index])
                 if bytes[index] == .lineFeed, field.last == .carriageReturn { field.removeLast() }
             }
             fields.append(field)
-            if bytes[index] == .lineFeed { return .whole(fields, end: index + 1) }
+            if bytes[index] == .lineFeed { return .complete(fields, end: index + 1) }
             guard bytes[index] == self.delimiter else {
                 return .malformed(
                     "A quote in a field must be doubled, and the field be in quotes",
@@ -84,11 +84,12 @@ public struct CSVReader {
             }
             index += 1
         }
-        return .cutOff
+        return .incomplete
     }
 
-    /// What stands between quotes; nil unless a byte follows them, at which `index` is left.
-    private static func quoted(_ bytes: UnsafeBufferPointer<UInt8>, _ index: inout Int) -> [UInt8]?
+    /// Parses a quoted field and leaves `index` on the byte after it; nil if that byte has not
+    /// arrived.
+    private static func parseQuoted(_ bytes: UnsafeBufferPointer<UInt8>, _ index: inout Int) -> [UInt8]?
     {
         var field: [UInt8] = []
         while let end = bytes[(index + 1)...].firstIndex(of: .quote), end + 1 < bytes.count {

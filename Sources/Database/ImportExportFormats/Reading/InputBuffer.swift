@@ -1,14 +1,14 @@
-/// Why bytes are not in the format that they are read as.
+/// A syntax error in an input file.
 public struct FormatError: Error, Equatable, Sendable {
     public var message: String
 
     public init(_ message: String) { self.message = message }
 }
 
-/// What has arrived of a text and is not read yet.
+/// Buffers input that has arrived but is not yet parsed.
 ///
-/// Readers try a record from its beginning, and ask for more if the bytes end within it. It is
-/// tried again when they have doubled, so that a long record costs no more than twice its length.
+/// Readers parse a record from its start and request more if it is incomplete. They retry once the
+/// buffered bytes have doubled, so a long record costs at most twice its length.
 struct InputBuffer {
     static let recordBytesMax = 16 << 20
     private static let byteOrderMark: [UInt8] = [0xEF, 0xBB, 0xBF]
@@ -45,7 +45,7 @@ struct InputBuffer {
         self.append([.lineFeed])
     }
 
-    mutating func take(upTo end: Int) {
+    mutating func consume(upTo end: Int) {
         self.line += self.bytes.withUnsafeBufferPointer { [start] bytes in
             var count = 0
             for index in start..<end { count &+= bytes[index] == .lineFeed ? 1 : 0 }
@@ -61,10 +61,10 @@ struct InputBuffer {
     mutating func skipLine(from index: Int) {
         let end = self.endOfLine(from: index)
         self.isSkippingLine = end == nil
-        self.take(upTo: end.map { $0 + 1 } ?? self.bytes.count)
+        self.consume(upTo: end.map { $0 + 1 } ?? self.bytes.count)
     }
 
-    /// The bytes end within a record.
+    /// Records that the next record is incomplete, or throws if it is already too long.
     mutating func awaitMore() throws(FormatError) {
         let pending = self.bytes.count - self.start
         guard pending <= Self.recordBytesMax else {
@@ -85,7 +85,7 @@ extension UInt8 {
     var isSpace: Bool { self == 0x20 || (0x09...0x0D).contains(self) }
     var isDigit: Bool { self &- 0x30 < 10 }
     /// Whether it can be part of a symbol of Ion that has no quotes.
-    var isOfIdentifier: Bool {
+    var isIdentifierByte: Bool {
         self.isDigit || (self | 0x20) &- 0x61 < 26 || self == UInt8(ascii: "_")
             || self == UInt8(ascii: "$")
     }

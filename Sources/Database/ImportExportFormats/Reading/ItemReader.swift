@@ -1,7 +1,7 @@
 public import DataModel
 public import JSON
 
-/// What a file of items is written in.
+/// The format of an input file.
 public enum InputFormat: Sendable {
     case json
     case ion
@@ -23,25 +23,25 @@ public struct PutRecord: Equatable, Sendable {
 /// One record of a file.
 public enum InputRecord: Equatable, Sendable {
     case put(PutRecord)
-    /// It is well formed, and holds what no item can hold.
-    case refused(String)
+    /// The record is well formed but is not a valid item.
+    case rejected(String)
 }
 
 /// Reads the records of one file of an import or a bulk put, which arrives in any pieces.
 public struct ItemReader {
     private var records: RecordReader?
-    private var rows: CSVItems?
+    private var rows: CSVItemReader?
 
     public init(_ format: InputFormat) {
         switch format {
         case .json: self.records = RecordReader(isIon: false)
         case .ion: self.records = RecordReader(isIon: true)
         case .csv(let delimiter, let header, let keys):
-            self.rows = CSVItems(delimiter: delimiter, header: header, keys: keys)
+            self.rows = CSVItemReader(delimiter: delimiter, header: header, keys: keys)
         }
     }
 
-    /// Where the record last given or refused began, from 1.
+    /// The one-based line on which the last returned or rejected record began.
     public var line: Int { self.records?.line ?? self.rows?.reader.line ?? 0 }
 
     public mutating func append(_ bytes: [UInt8]) {
@@ -55,9 +55,9 @@ public struct ItemReader {
         self.rows?.reader.finish()
     }
 
-    /// The next record; nil when more is needed or all is read.
+    /// Returns the next record, or nil if more input is needed or the file has ended.
     ///
-    /// - Throws: what ends the file, as it does on the service.
+    /// - Throws: an error that aborts the file, as in DynamoDB.
     public mutating func next() throws(FormatError) -> InputRecord? {
         if let record = try self.records?.next() { return record }
         return try self.rows?.next()

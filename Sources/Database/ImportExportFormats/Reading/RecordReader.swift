@@ -2,17 +2,17 @@ import DataModel
 import DynamoAPI
 import JSON
 
-/// Reads `{"Item": …}` again and again, in DynamoDB's JSON or in Ion's text.
+/// Reads a sequence of `{"Item": …}` records in DynamoDB JSON or Ion text.
 ///
-/// Like the service it reads a stream of values: a record may take several lines, or share one.
-/// Ion is first put into JSON, so that both are judged by the rules of requests.
+/// As in DynamoDB, records may span or share lines. Ion is translated to JSON first, so both
+/// formats are validated like requests.
 struct RecordReader {
-    /// What came of one try.
+    /// The result of one parse attempt.
     private enum Outcome {
-        /// Nil for what stands between records.
+        /// A record, or nil for a separator.
         case read(InputRecord?, end: Int)
         /// With more bytes it may be a record.
-        case cutOff(FormatError)
+        case incomplete(FormatError)
         case malformed(FormatError)
     }
 
@@ -25,11 +25,11 @@ struct RecordReader {
     mutating func next() throws(FormatError) -> InputRecord? {
         while self.input.isReady {
             self.line = self.input.line
-            switch self.input.bytes.withUnsafeBufferPointer({ self.attempt($0) }) {
+            switch self.input.bytes.withUnsafeBufferPointer({ self.parseNext($0) }) {
             case .read(let record, let end):
-                self.input.take(upTo: end)
+                self.input.consume(upTo: end)
                 if let record { return record }
-            case .cutOff(let error):
+            case .incomplete(let error):
                 guard !self.input.isFinished else { throw error }
                 try self.input.awaitMore()
                 return nil
@@ -40,24 +40,24 @@ struct RecordReader {
         return nil
     }
 
-    private func attempt(_ bytes: UnsafeBufferPointer<UInt8>) -> Outcome {
+    private func parseNext(_ bytes: UnsafeBufferPointer<UInt8>) -> Outcome {
         let start = self.input.start
         if bytes[start].isSpace {
             return .read(nil, end: bytes[start...].firstIndex { !$0.isSpace } ?? bytes.count)
         }
-        if self.isIon { return Self.ion(bytes, from: start) }
+        if self.isIon { return Self.parseIon(bytes, from: start) }
         var json = JSONReader(bytes, at: start)
         do throws(FormatError) {
             let record = try Self.record(&json)
             return .read(record, end: json.offset)
         } catch {
             // No token of JSON goes on over the end of a line.
-            let isWhole = self.input.endOfLine(from: min(json.offset, bytes.count)) != nil
-            return isWhole ? .malformed(error) : .cutOff(error)
+            let isLineComplete = self.input.endOfLine(from: min(json.offset, bytes.count)) != nil
+            return isLineComplete ? .malformed(error) : .incomplete(error)
         }
     }
 
-    private static func ion(_ bytes: UnsafeBufferPointer<UInt8>, from start: Int) -> Outcome {
+    private static func parseIon(_ bytes: UnsafeBufferPointer<UInt8>, from start: Int) -> Outcome {
         var ion = IonTranslator(bytes, at: start)
         do throws(FormatError) {
             let record = try ion.next()?.withUnsafeBufferPointer { (text) throws(FormatError) in
@@ -66,27 +66,27 @@ struct RecordReader {
             }
             return .read(record, end: ion.scanner.offset)
         } catch {
-            return ion.scanner.hasMetEnd ? .cutOff(error) : .malformed(error)
+            return ion.scanner.reachedEnd ? .incomplete(error) : .malformed(error)
         }
     }
 
     private static func record(_ json: inout JSONReader) throws(FormatError) -> InputRecord {
         var record = PutRecord(Item())
         var hasItem = false
-        var refusal: String?
+        var rejection: String?
         do {
             try json.beginObject()
             while let name = try json.nextName() {
                 if json.isText(name, "Item"), !hasItem {
                     hasItem = true
-                    if let item = try self.item(&json, &refusal) { record.item = item }
+                    if let item = try self.item(&json, &rejection) { record.item = item }
                 } else if json.isText(name, "ConditionExpression") {
                     let text = try json.string()
                     record.condition = json.bytes(of: text)
                 } else if json.isText(name, "ExpressionAttributeNames") {
                     record.names = try JSONValue(reading: &json)
                 } else if json.isText(name, "ExpressionAttributeValues") {
-                    record.values = try self.item(&json, &refusal)
+                    record.values = try self.item(&json, &rejection)
                 } else {
                     let name = json.string(of: name).prefix(100)
                     throw FormatError("Unexpected top-level field '\(name)'")
@@ -96,10 +96,10 @@ struct RecordReader {
             throw error as? FormatError ?? FormatError("Unexpected token")
         }
         guard hasItem else { throw FormatError("Expected 'Item' top level container") }
-        return refusal.map { .refused($0) } ?? .put(record)
+        return rejection.map { .rejected($0) } ?? .put(record)
     }
 
-    private static func item(_ json: inout JSONReader, _ refusal: inout String?) throws(FormatError)
+    private static func item(_ json: inout JSONReader, _ rejection: inout String?) throws(FormatError)
         -> Item?
     {
         do throws(ServiceError) {
@@ -110,7 +110,7 @@ struct RecordReader {
                 let isOfSyntax = error.message.hasPrefix("Invalid JSON")
                 throw FormatError(isOfSyntax ? "Unexpected token" : error.message)
             }
-            refusal = refusal ?? error.message
+            rejection = rejection ?? error.message
             return nil
         }
     }

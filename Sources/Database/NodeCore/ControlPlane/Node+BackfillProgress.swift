@@ -23,10 +23,10 @@ extension Node {
     /// The result is a lower bound. A partition that another node leads counts only after it has
     /// reported the end of its backfill, and other regions learn only of the end of all of them.
     private func backfillPercent(of table: TableID, to replica: GlobalState.Replica) -> Int? {
-        guard !replica.isFilled else { return 100 }
-        guard replica.sponsor == self.settings.region else { return nil }
+        guard !replica.isBackfilled else { return 100 }
+        guard replica.backfillSource == self.settings.region else { return nil }
         let shares = self.catalog.partitions(of: table).compactMap { partition -> UInt64? in
-            let isDone = self.rounds.has(PartitionReport(.filled, partition.id, replica), of: table)
+            let isDone = self.reconciler.hasReport(PartitionReport(.filled, partition.id, replica), of: table)
             let group = self.groups[partition: partition.id]
             let position =
                 isDone ? UInt64.max : group?.backfillPosition(to: replica.region, replica.joined)

@@ -7,29 +7,29 @@ import Primitives
 import Raft
 import RaftGroups
 
-/// From a store's records to the catalog: at a start, and after a snapshot arrived.
+/// Loads the catalog from the store at startup and after a snapshot.
 extension Node {
     static func emptyCatalog(_ settings: NodeSettings) -> Catalog {
         var catalog = Catalog(
             region: settings.region,
-            ring: settings.layout.founders(of: settings.region),
+            ring: settings.layout.initialRing(of: settings.region),
             replicationFactor: settings.replicationFactor
         )
         catalog.bug = settings.bug
         return catalog
     }
 
-    /// Of a group that there never is.
-    private static let keptKey = PartitionKeys.foreign(PartitionID(.max - 1))
+    /// A storage key under a group ID that is never assigned.
+    private static let preservedCatalogKey = PartitionKeys.groupRecord(PartitionID(.max - 1))
 
-    /// Puts the catalog aside when a snapshot erases what it was made of.
+    /// Saves the catalog before a snapshot erases its log and checkpoint.
     ///
-    /// After a restart it would otherwise begin earlier than it was, found again what has moved
-    /// away, and erase what has come back since.
-    func keepCatalog() { self.turn.storage.put(.meta, Self.keptKey, self.catalog.encoded) }
+    /// Otherwise a restart would go back to an older catalog, recreate replicas that have moved
+    /// away, and erase those that have since returned.
+    func preserveCatalog() { self.turn.storage.put(.meta, Self.preservedCatalogKey, self.catalog.encoded) }
 
-    mutating func restoreKeptCatalog() throws(StoreError) {
-        guard let bytes = try self.turn.store.get(.meta, Self.keptKey) else { return }
+    mutating func restorePreservedCatalog() throws(StoreError) {
+        guard let bytes = try self.turn.store.get(.meta, Self.preservedCatalogKey) else { return }
         do throws(DecodingError) {
             try self.catalog.restore(bytes)
         } catch {
@@ -37,9 +37,9 @@ extension Node {
         }
     }
 
-    /// Reads the last whole state and replays what was applied since.
+    /// Loads the last checkpoint and replays the entries applied since.
     ///
-    /// - Returns: how far it is applied, and up to where the store holds it whole.
+    /// - Returns: The applied index and the checkpoint's index.
     mutating func restoreCatalog(
         _ stored: StoredGroup
     ) throws(StoreError) -> (applied: LogIndex, saved: LogIndex) {
@@ -59,11 +59,11 @@ extension Node {
             reached = entry.index
             guard entry.kind == .command else { return }
             guard let command = try? CatalogCommand(decoding: entry.payload) else {
-                throw .later("entry \(entry.index.value) of the catalog")
+                throw .newerFormat("entry \(entry.index.value) of the catalog")
             }
             _ = catalog.apply(command, at: entry.index.value)
         }
-        // A snapshot may be of a node that had not applied yet what this one had.
+        // The snapshot's sender may have applied fewer entries than this node.
         if catalog.version >= self.catalog.version { self.catalog = catalog }
         return (reached, saved)
     }

@@ -7,33 +7,34 @@ import Placement
 import Primitives
 import RaftGroups
 
-/// Operations on tables: the ``ControlPlane`` decides them, the catalog carries them out.
+/// Table operations, which the ``ControlPlane`` validates and the catalog applies.
 extension Node {
     private var controlPlane: ControlPlane {
         ControlPlane(
             self.catalog,
-            self.rounds,
+            self.reconciler,
             self.settings.layout,
             partitionsPerTable: self.settings.partitionsPerTable,
             wall: self.turn.wall,
             hasKinesis: self.settings.hasKinesis,
-            limitsChanges: self.gate.isThrottling
+            limitsChanges: self.admission.isThrottling
         )
     }
 
-    var keyDesk: KeyDesk {
-        KeyDesk(
+    var keyController: TableKeyService {
+        TableKeyService(
             self.keys.book,
             self.catalog,
             self.settings.layout,
             self.settings.time,
-            now: self.turn.clocks.exact
+            now: self.turn.clocks.unskewed
         )
     }
 
-    /// Decides an operation on tables, as the leader of the region's catalog; the regions in
-    /// `free` have said that the name of a new replica is free there.
-    mutating func decide(
+    /// Executes a table operation on the catalog leader.
+    ///
+    /// `free` lists the regions that have confirmed that a new replica's name is unused.
+    mutating func executeTableOperation(
         _ operation: TableOperation,
         _ origin: Origin,
         retryUntil: Instant,
@@ -46,32 +47,32 @@ extension Node {
             hasItems = self.description(of: table).itemCount > 0
         }
         do throws(ServiceError) {
-            let admitted = try self.keyDesk.admitted(operation)
+            let admitted = try self.keyController.resolvingKeys(in: operation)
             switch try self.controlPlane.decide(admitted, free: free, hasItems: hasItems) {
-            case .answer(let response): self.succeed(origin, response)
+            case .respond(let response): self.succeed(origin, response)
             case .describe(let table):
                 self.succeed(origin, .table(self.description(of: table)))
-            case .propose(let command, let table, let answer):
+            case .propose(let command, let table, let reply):
                 try self.features.check(command)
                 var caller = CatalogRequest(operation, origin, retryUntil: retryUntil, table: table)
-                caller.answer = answer
+                caller.response = reply
                 guard self.requests.changes.begin(caller) else { return }
                 self.proposeToCatalog(command, .client(caller))
-            case .inquire(let region):
+            case .checkNameIsFree(let region):
                 guard case .update(let request) = operation else {
                     preconditionFailure("only an UpdateTable adds replicas")
                 }
                 let name = request.table
                 var caller = CatalogRequest(operation, origin, retryUntil: retryUntil, table: name)
                 caller.free = free
-                self.inquire(caller, in: region)
+                self.checkTableExists(caller, in: region)
             case .dissolve(let id):
                 let name = self.catalog.table(id)!.name
                 let caller = CatalogRequest(operation, origin, retryUntil: retryUntil, table: name)
                 guard self.dissolves.begin(caller, of: id, now: self.turn.now) else {
                     throw .resourceChanging
                 }
-                self.askLogsForSurvivors()
+                self.requestSurvivors()
             }
         } catch {
             if self.queue(operation, origin, after: error, until: retryUntil) { return }
@@ -79,26 +80,27 @@ extension Node {
         }
     }
 
-    /// Has the first partitions of strong tables that are dissolved ask their shared logs.
-    mutating func askLogsForSurvivors() {
-        for (partition, log) in self.dissolves.asked(self.catalog, self.groups) {
-            if self.led(partition.id) != nil {
-                self.askToSurvive(partition.id, log: log)
-            } else if let node = self.workNode(for: partition) {
+    /// Makes the first partition of each dissolving MRSC table propose a survivor to its shared
+    /// log.
+    mutating func requestSurvivors() {
+        for (partition, log) in self.dissolves.logsNeedingSurvivor(self.catalog, self.groups) {
+            if self.localLeader(of: partition.id) != nil {
+                self.proposeSurvivor(partition.id, log: log)
+            } else if let node = self.forwardingTarget(for: partition) {
                 self.outbox.send(.survive(partition.id, log: log), to: node)
             }
         }
     }
 
-    mutating func askToSurvive(_ partition: PartitionID, log: UInt64) {
-        // A binary that cannot read the entry must not meet it.
+    mutating func proposeSurvivor(_ partition: PartitionID, log: UInt64) {
+        // Raise the format first, so that an older binary never reads the entry.
         self.features.hasSurvivors = true
-        self.groups[partition: partition]?.askToSurvive(log: log, &self.turn)
+        self.groups[partition: partition]?.proposeSurvivor(log: log, &self.turn)
     }
 
-    /// Answers those who asked to dissolve a table, where that is decided or overdue.
-    mutating func endDissolves() {
-        for (request, outcome) in self.dissolves.takeEnded(self.catalog, now: self.turn.now) {
+    /// Responds to dissolve requests that are decided or have timed out.
+    mutating func finishDissolves() {
+        for (request, outcome) in self.dissolves.removeFinished(self.catalog, now: self.turn.now) {
             switch outcome {
             case .survives(let table): self.respond(to: request, changing: table)
             case .overtaken:
@@ -111,9 +113,9 @@ extension Node {
     /// The table as `DescribeTable` shows it, with the items that this node holds of it.
     func description(of table: TableRecord) -> TableDescription {
         var description = self.controlPlane.description(of: table)
-        if table.options.encryption != nil { self.keyDesk.describe(table, in: &description) }
+        if table.options.encryption != nil { self.keyController.describe(table, in: &description) }
         self.describeBackfills(of: table, in: &description)
-        // For those who wait: it keeps no other change out.
+        // This status is only for client waiters; it does not block other changes.
         if table.openingStream != nil, description.status == .active {
             description.status = .updating
         }
@@ -129,12 +131,12 @@ extension Node {
         for index in table.options.globals {
             let list: WritableKeyPath<TableDescription, [IndexDescription]> =
                 index.isVector ? \.vectors : \.globals
-            let place = description[keyPath: list].firstIndex { $0.definition.name == index.name }
-            guard let place else { continue }
+            let offset = description[keyPath: list].firstIndex { $0.definition.name == index.name }
+            guard let offset else { continue }
             for partition in self.catalog.partitions(of: index.id) {
                 guard let local = self.groups[partition: partition.id]?.partition else { continue }
-                description[keyPath: list][place].itemCount += local.itemCount
-                description[keyPath: list][place].sizeBytes += local.sizeBytes
+                description[keyPath: list][offset].itemCount += local.itemCount
+                description[keyPath: list][offset].sizeBytes += local.sizeBytes
             }
         }
         return description

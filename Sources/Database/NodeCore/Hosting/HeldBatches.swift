@@ -1,13 +1,13 @@
 import Primitives
 
-/// Changes of other regions that arrived while nobody led their partition.
+/// Replication batches that arrived while their partition had no leader.
 ///
-/// An election is over in half a second. Were they dropped, their sender would only send them again
-/// when they are overdue, seconds later, and a single write would be that late.
+/// An election takes half a second. Dropping the batches would delay them by seconds, until the
+/// sender's retransmission timeout.
 struct HeldBatches {
     struct Entry {
         var message: ReplicationBatch
-        /// When it is given up: its sender sends it again.
+        /// The time at which the batch is dropped and left to retransmission.
         var until: Instant
     }
 
@@ -26,7 +26,7 @@ struct HeldBatches {
         return true
     }
 
-    /// All of them, in the order of arrival; nothing is held then.
+    /// Removes and returns all batches in arrival order.
     mutating func release() -> [Entry] {
         guard !self.entries.isEmpty else { return [] }
         defer {

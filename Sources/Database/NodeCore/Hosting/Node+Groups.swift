@@ -8,7 +8,7 @@ import Primitives
 import Raft
 public import RaftGroups
 
-/// How a node drives the replicas that it hosts, and does what they ask for.
+/// Drives the node's replicas and executes their outputs.
 extension Node {
     // MARK: Inputs
 
@@ -19,87 +19,88 @@ extension Node {
         _ message: RaftMessage
     ) {
         guard self.identity?.sharesDisk(with: to) == true else { return }
-        guard let group = self.group(id, called: to) else {
-            // Who founds a new group may be a step ahead of this copy of the catalog.
-            if message.isOfFounding, self.early.count < NodeLimits.earlyMax {
-                self.early.append(EarlyMessage(group: id, from: from, to: to, message: message))
+        guard let group = self.findOrCreateReplica(id, as: to) else {
+            // The sender's catalog may already have a new group that the local one lacks.
+            if message.canStartReplica, self.earlyMessages.count < NodeLimits.earlyMessagesMax {
+                self.earlyMessages.append(EarlyMessage(group: id, from: from, to: to, message: message))
             }
             return
         }
-        // Before the answer, by which the leader would count on this replica.
+        // Send this before the append response, which would extend the leader's quorum.
         if case .append = message, (group as? PartitionReplica)?.awaitsSeal == true {
             self.outbox.send(.partitionEnded(id), to: from.node)
         }
         if self.catalog.isArriving(to, in: group) {
-            self.moving.traffic.received(message.entryBytes)
+            self.rebalancer.traffic.recordReceived(message.entryBytes)
         }
-        // A replica that was given up is empty until it begins anew: it must not acknowledge.
-        if group.receive(message, from: from, &self.turn) { self.settle(group) }
+        // A replica with an abandoned snapshot is empty until it resets, and must not acknowledge.
+        if group.receive(message, from: from, &self.turn) { self.finishStep(of: group) }
     }
 
-    /// What was said in groups that this node did not know, as far as it knows them now.
-    mutating func deliverEarly() {
-        guard !self.early.isEmpty else { return }
-        let waiting = self.early
-        self.early.removeAll(keepingCapacity: true)
+    /// Delivers the buffered messages of groups that the local catalog now lists.
+    mutating func deliverEarlyMessages() {
+        guard !self.earlyMessages.isEmpty else { return }
+        let waiting = self.earlyMessages
+        self.earlyMessages.removeAll(keepingCapacity: true)
         for entry in waiting {
             guard self.groups[entry.group] != nil || self.ownReplica(of: entry.group) == entry.to
             else {
-                let isToCome = entry.group >= self.catalog.map.nextPartition
-                if isToCome { self.early.append(entry) }
+                let isFutureGroup = entry.group >= self.catalog.map.nextPartition
+                if isFutureGroup { self.earlyMessages.append(entry) }
                 continue
             }
             self.receiveRaft(entry.group, from: entry.from, to: entry.to, entry.message)
         }
     }
 
-    /// A node of the region is gone: its followers look for another leader, its leaders stop
-    /// sending to it, and nobody waits for its answers.
-    mutating func nodeLost(_ node: NodeID) {
+    /// Handles the loss of a node in this region.
+    ///
+    /// Calls to it fail, its followers start elections, and local leaders stop sending to it.
+    mutating func handleNodeLost(_ node: NodeID) {
         self.failCalls(to: node)
-        for case let group? in self.groups.slots where group.nodeLost(node, &self.turn) {
-            self.settle(group)
+        for case let group? in self.groups.slots where group.handleNodeLost(node, &self.turn) {
+            self.finishStep(of: group)
         }
     }
 
-    /// A node that counted as lost greets again: leaders here had stopped sending to it.
-    mutating func nodeReturned(_ node: NodeID) {
+    /// Resumes traffic with a lost node that sends heartbeats again.
+    mutating func handleNodeReturned(_ node: NodeID) {
         for case let group? in self.groups.slots {
-            if group.nodeReturned(node, &self.turn) { self.settle(group) }
-            if group.streamReset(node, &self.turn) { self.settle(group) }
+            if group.handleNodeReturned(node, &self.turn) { self.finishStep(of: group) }
+            if group.handleConnectionReset(node, &self.turn) { self.finishStep(of: group) }
         }
     }
 
-    /// A node's process started anew: whatever it led has no leader now.
-    mutating func nodeRestarted(_ node: NodeID) {
-        for case let group? in self.groups.slots where group.nodeRestarted(node, &self.turn) {
-            self.settle(group)
+    /// Handles a node's restart, which leaves the groups that it led without a leader.
+    mutating func handleNodeRestarted(_ node: NodeID) {
+        for case let group? in self.groups.slots where group.handleNodeRestarted(node, &self.turn) {
+            self.finishStep(of: group)
         }
     }
 
     mutating func tickGroups() {
-        self.turn.schedule.resume()
-        guard self.rhythm.isDue(every: 2) else { return }
-        for group in self.turn.schedule.takeRestless() {
+        self.turn.schedule.resumeUnfinished()
+        guard self.timers.isDue(every: 2) else { return }
+        for group in self.turn.schedule.takeTicking() {
             group.tick(&self.turn)
-            self.settle(group)
+            self.finishStep(of: group)
         }
     }
 
     // MARK: Outputs
 
-    /// Does what a replica asked for when it took something in; it is flushed with the turn.
-    mutating func settle(_ group: GroupReplica) {
-        self.carryOut(group)
+    /// Executes a replica's outputs after an input, and schedules its end-of-turn flush.
+    mutating func finishStep(of group: GroupReplica) {
+        self.executeOutputs(of: group)
         self.turn.schedule.markDirty(group)
     }
 
-    /// The end of a turn for one replica that had an input.
+    /// Ends the turn for one replica: flushes Raft, feeds its readers and persists its state.
     mutating func flush(_ group: GroupReplica) {
         guard group.isHosted else { return }
         defer { group.checkLog(&self.turn) }
         guard group.flush(&self.turn) else { return }
-        self.carryOut(group)
+        self.executeOutputs(of: group)
         if let group = group as? PartitionReplica, group.hasReaders, group.isHosted {
             self.feedReaders(of: group)
         }
@@ -108,125 +109,126 @@ extension Node {
 
     /// Sends what a partition committed to its children, its voter, regions, indexes and archive.
     private mutating func feedReaders(of group: PartitionReplica) {
-        if group.isInSuccession {
-            group.feedHeirs(&self.turn)
-            self.carryOut(group)
+        if group.isRepartitioning {
+            group.transferToChildren(&self.turn)
+            self.executeOutputs(of: group)
             guard group.isHosted else { return }
             group.trimFeed()
         }
-        if self.features.hasStrongTables, group.sharesLog {
-            self.features.note(group)
+        if self.features.hasStrongTables, group.needsVoterFlush {
+            self.features.recordUse(group)
             group.flushVoter(&self.turn)
-            self.carryOut(group)
-            for conclusion in self.strong.apply(group, &self.gate, self.catalog, &self.turn) {
-                self.conclude(conclusion, group)
+            self.executeOutputs(of: group)
+            for action in self.strong.applyCommitted(group, &self.admission, self.catalog, &self.turn) {
+                self.performStrongAction(action, group)
             }
         }
-        if group.hasFollowers {
-            group.feedRegions(&self.turn)
-            self.carryOut(group)
+        if group.hasFeedConsumers {
+            group.replicateToRegions(&self.turn)
+            self.executeOutputs(of: group)
             self.feedIndexes(group)
             guard group.isHosted else { return }
             group.feedArchive(&self.turn)
-            self.carryOut(group)
+            self.executeOutputs(of: group)
         }
     }
 
-    /// Does what a replica asks for, in order.
-    public mutating func carryOut(_ group: GroupReplica) {
+    /// Executes a replica's outputs in order.
+    public mutating func executeOutputs(of group: GroupReplica) {
         guard self.turn.hasOutputs else { return }
         var outputs = self.turn.takeOutputs()
-        for place in outputs.indices {
+        for index in outputs.indices {
             // Moved out, not copied.
-            var output = GroupOutput.follows
-            swap(&output, &outputs[place])
+            var output = GroupOutput.becameFollower
+            swap(&output, &outputs[index])
             switch consume output {
             case .send(let message, let peer):
                 if self.catalog.isArriving(peer, in: group) {
-                    self.moving.traffic.sent(message.entryBytes)
+                    self.rebalancer.traffic.recordSent(message.entryBytes)
                 }
                 let raft = Message.raft(group.id, from: group.replica, to: peer, message)
                 self.outbox.send(raft, to: peer.node)
-            case .reached(let ticket): self.reached(ticket, in: group)
-            case .lost(let ticket, let wasRead): self.lost(ticket, wasRead: wasRead)
+            case .waiterCompleted(let ticket): self.completeWaiter(ticket, in: group)
+            case .waiterFailed(let ticket, let wasRead): self.failWaiter(ticket, wasRead: wasRead)
             case .apply(let entries, let group): self.apply(entries, of: group)
-            case .ready(let group): self.beginLeading(group)
-            case .follows: self.cancelSnapshots(of: group.id)
+            case .leaderReady(let group): self.beginLeading(group)
+            case .becameFollower: self.cancelSnapshots(of: group.id)
             case .snapshotNeeded(let peer): self.beginSnapshot(group, to: peer)
-            case .progressed(let group):
-                guard let report = SuccessionDesk.report(ofParent: group, now: self.turn.now) else {
+            case .transferProgressed(let group):
+                guard let report = RepartitionReporter.report(ofParent: group, now: self.turn.now) else {
                     break
                 }
-                self.tellCatalog(.lineage(report))
+                self.sendToCatalogLeader(.lineage(report))
             case .archive(let write): self.outbox.add(.archive(write))
             case .vote(let message, let node, let group):
-                guard let post = QuorumPost(message, of: group, self.catalog) else { break }
-                self.outbox.send(.quorum(post), to: node)
+                guard let envelope = QuorumEnvelope(message, of: group, self.catalog) else { break }
+                self.outbox.send(.quorum(envelope), to: node)
             case .rejected(let ticket, let rejection):
-                self.conclude(self.strong.rejected(ticket, rejection), nil)
-            case .ship(let shipment, let group): self.ship(shipment, of: group)
+                self.performStrongAction(self.strong.handleRejection(ticket, rejection), nil)
+            case .replicate(let shipment, let group): self.sendReplicationBatch(shipment, of: group)
             case .feed(let origin, let batch, let partition, let group):
-                self.send(batch, origin, to: partition, of: group)
+                self.sendFeedBatch(batch, origin, to: partition, of: group)
             }
         }
         outputs.clear()
-        self.turn.giveBack(&outputs)
+        self.turn.recycle(&outputs)
     }
 
-    /// The replica leads and has applied all that its predecessors did.
+    /// Activates a new leader that has applied all entries of earlier terms.
     private mutating func beginLeading(_ group: PartitionReplica) {
         group.beginLeading(&self.turn)
-        self.features.note(group)
+        self.features.recordUse(group)
         self.reportReady(group)
     }
 
     // MARK: Time
 
-    /// Leaders with something to send to other regions or indexes look at their timers.
+    /// Runs the timers of replication, shared logs, indexes, streams and archives.
     mutating func tickFeeds() {
-        // Changes may still be held by a delay that has been taken away.
-        if !self.settings.replicationDelay.isNone || self.rhythm.isDue(every: 25) {
-            for case let group? in self.groups.partitions { group.releaseChanges(&self.turn) }
+        // Changes may still be held by a delay that has since been removed.
+        if !self.settings.replicationDelay.isNone || self.timers.isDue(every: 25) {
+            for case let group? in self.groups.partitions { group.releaseDelayedChanges(&self.turn) }
         }
-        if self.rhythm.isDue(every: 25) { self.groups.tickRegions(&self.turn) }
-        if self.features.hasStrongTables, self.rhythm.isDue(every: 2) {
-            // Voters look at their timers.
-            for case let group? in self.groups.partitions where group.sharesLog {
+        if self.timers.isDue(every: 25) { self.groups.tickRegions(&self.turn) }
+        if self.features.hasStrongTables, self.timers.isDue(every: 2) {
+            // A voter runs its timers when it is flushed.
+            for case let group? in self.groups.partitions where group.needsVoterFlush {
                 self.turn.schedule.markDirty(group)
             }
         }
-        guard self.rhythm.isDue(every: 5) else { return }
-        if self.rhythm.isDue(every: 25) {
-            self.openIndexes()
-            self.groups.keepStreams(bytesMax: self.settings.streamBytesMax, &self.turn)
+        guard self.timers.isDue(every: 5) else { return }
+        if self.timers.isDue(every: 25) {
+            self.reconcileIndexReaders()
+            self.groups.enforceStreamRetention(bytesMax: self.settings.streamBytesMax, &self.turn)
         }
         for case let group? in self.groups.partitions { group.tickIndexes(&self.turn) }
-        if self.features.hasBackups { ArchiveDesk.tick(self.groups, &self.turn) }
+        if self.features.hasBackups { ArchiveController.tick(self.groups, &self.turn) }
     }
 
-    /// Drops old tombstones that no late write can contradict any more.
+    /// Collects old tombstones that are no longer needed to reject delayed writes.
     ///
-    /// By a clock that is set a day ahead all of them would be old at once.
+    /// It uses the exact clock, because a wall clock skewed by a day would make all of them look
+    /// old.
     mutating func sweepTombstones() {
-        let now = self.turn.clocks.exact.nanoseconds
+        let now = self.turn.clocks.unskewed.nanoseconds
         let age = self.settings.time.span(of: .tombstoneAge)
         let period = self.settings.time.span(of: .tombstoneSweep)
         guard now > age else { return }
         for case let group? in self.groups.partitions {
             group.sweepTombstones(before: now - age, every: period, &self.turn)
-            self.carryOut(group)
+            self.executeOutputs(of: group)
         }
     }
 
-    /// Partitions that one call goes on with.
+    /// The maximum number of partitions that one call of `sweepExpired` advances.
     private static let expirySlotsMax = 32
 
-    /// Time to live: leaders go through their partitions once a period and delete what has expired.
+    /// Advances the TTL sweeps of the partitions that this node leads.
     mutating func sweepExpired() {
-        // Who does not hear the catalog's leader cannot know that it is still switched on.
-        guard self.rhythm.isDue(every: 5), self.isReady else { return }
+        // Without a catalog leader, this node cannot know that TTL is still enabled.
+        guard self.timers.isDue(every: 5), self.isReady else { return }
         var left = Self.expirySlotsMax
-        // Thousands of tables are passed over here: of those without expiry nothing is copied.
+        // Iterate by index to avoid copying thousands of tables without TTL.
         for position in self.catalog.tables.indices
         where left > 0 && self.catalog.tables[position].options.timeToLive?.status == .enabled {
             let table = self.catalog.tables[position]
@@ -245,23 +247,25 @@ extension Node {
                 )
                 if hasSwept == true { left -= 1 }
             }
-            self.gate.usage.expired(self.turn.takeExpiredCount(), of: table.id)
+            self.admission.usage.recordExpired(self.turn.takeExpiredCount(), of: table.id)
         }
     }
 
-    /// What partitions here applied since the last call, in each one's order; to be asked for after
-    /// the turn was committed.
-    public mutating func takeApplied() -> [ApplyRecord] { self.turn.takeApplied() }
+    /// Returns the versions applied since the last call, in order per partition.
+    ///
+    /// Call it after the turn is committed.
+    public mutating func takeApplyRecords() -> [ApplyRecord] { self.turn.takeApplyRecords() }
 
-    /// What functions of triggers took since the last call.
+    /// Returns the records that trigger functions accepted since the last call.
     public mutating func takeDeliveries() -> [DeliveryRecord] { self.triggers.takeDeliveries() }
 
-    /// What sweeps decided since the last call; to be asked for before the turn's effects are
-    /// performed, so that nobody has seen any of it.
-    public mutating func takeSwept() -> [SweepRecord] { self.turn.takeSwept() }
+    /// Returns the TTL deletions proposed since the last call.
+    ///
+    /// Call it before performing the turn's effects, so that no client has observed them yet.
+    public mutating func takeSweepRecords() -> [SweepRecord] { self.turn.takeSweepRecords() }
 }
 
-/// A message of a group that the catalog's copy here does not name yet.
+/// A Raft message for a group that the local catalog does not list yet.
 struct EarlyMessage {
     let group: PartitionID
     let from: ReplicaID
@@ -275,9 +279,8 @@ extension RaftMessage {
         return append.entries.reduce(0) { $0 + $1.payload.count }
     }
 
-    /// Whether it may be the first that a replica is told: the candidate's request, or the first
-    /// words of the leader, who repeats them only after a while.
-    fileprivate var isOfFounding: Bool {
+    /// Whether this may be a new replica's first message, which is slow to be retried if dropped.
+    fileprivate var canStartReplica: Bool {
         switch self {
         case .requestVote: true
         case .append: self.entryBytes <= NodeLimits.earlyBytesMax

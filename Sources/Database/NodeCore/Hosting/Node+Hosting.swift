@@ -8,35 +8,36 @@ import Primitives
 import Raft
 import RaftGroups
 
-/// Which replicas a node hosts: founding them, reading them back from its store, dropping them.
+/// Creates, restores and drops the replicas that a node hosts.
 extension Node {
-    /// Rebuilds every replica from the store; a new node of a new region founds the catalog.
+    /// Restores all replicas from the store, or creates the catalog's replica if the store is
+    /// empty.
     mutating func restoreGroups() throws(StoreError) {
         guard let identity = self.identity else { return }
-        guard StoredGroup(.catalog, self.turn.storage).facts != nil else {
-            // A later node or incarnation waits to be told by the catalog's leader who belongs.
-            let isFounder = self.settings.layout.member(identity.node).isFounder
-            let isFirst = isFounder && identity.incarnation == 1
-            _ = self.found(.catalog, isFirst ? MemberWish(ofCatalog: self.catalog).members : .none)
+        guard StoredGroup(.catalog, self.turn.storage).metadata != nil else {
+            // A later node or incarnation learns the membership from the catalog leader.
+            let isInitialMember = self.settings.layout.member(identity.node).isInitialMember
+            let isFirst = isInitialMember && identity.incarnation == 1
+            _ = self.createReplica(.catalog, members: isFirst ? DesiredMembership(ofCatalog: self.catalog).members : .none)
             return
         }
-        try self.restoreKeptCatalog()
+        try self.restorePreservedCatalog()
         _ = try self.restoreGroup(.catalog, as: identity)
         for (partition, _) in self.catalog.placed {
             guard let replica = self.ownReplica(of: partition.id) else { continue }
-            if StoredGroup(partition.id, self.turn.storage).facts != nil {
+            if StoredGroup(partition.id, self.turn.storage).metadata != nil {
                 _ = try self.restoreGroup(partition.id, as: replica)
             } else {
-                // The command that made it was applied, but not what it founded: the turn was
-                // not committed. Founding again is the same as applying again.
-                _ = self.foundPartition(partition)
+                // The command was applied, but the turn that created the replica was not committed.
+                // Bootstrapping again is equivalent to replaying it.
+                _ = self.bootstrapPartition(partition)
             }
         }
-        // The process may have died right after its catalog had jumped.
-        self.catalogJumped = self.turn.storage.journal.groups.contains { self.groups[$0] == nil }
+        // The process may have died right after installing a catalog snapshot.
+        self.catalogWasReplaced = self.turn.storage.journal.groups.contains { self.groups[$0] == nil }
     }
 
-    /// What the replica of a group is called that this node is to keep, if any.
+    /// Returns the ID of the group's replica that the catalog assigns to this node, if any.
     func ownReplica(of id: PartitionID) -> ReplicaID? {
         self.identity.flatMap { self.catalog.replica(of: id, on: $0) }
     }
@@ -47,36 +48,36 @@ extension Node {
         as identity: ReplicaID
     ) throws(StoreError) -> GroupReplica? {
         let stored = StoredGroup(id, self.turn.storage)
-        guard stored.facts?.isInstalling != true else {
-            // A snapshot was cut short: the replica is empty, but remembers its vote.
+        guard stored.metadata?.isInstalling != true else {
+            // A snapshot was interrupted: the replica restarts empty but keeps its vote.
             stored.eraseKeepingVote()
-            return self.host(stored, identity, stored.voter, self.freshPartition(id))
+            return self.hostReplica(stored, identity, stored.voteOnlyState, self.emptyPartition(id))
         }
         if id == .catalog {
             let (applied, saved) = try self.restoreCatalog(stored)
-            let replica = try stored.replica(applied: applied)
-            let group = self.host(stored, identity, replica, nil)
+            let replica = try stored.restoreRaftState(applied: applied)
+            let group = self.hostReplica(stored, identity, replica, nil)
             self.groups.catalog?.restored(savedThrough: saved)
             return group
         }
-        let partition = try self.storedPartition(stored)
-        let replica = try stored.replica(applied: LogIndex(partition?.appliedIndex ?? 0))
-        return self.host(stored, identity, replica, partition)
+        let partition = try self.restorePartition(stored)
+        let replica = try stored.restoreRaftState(applied: LogIndex(partition?.appliedIndex ?? 0))
+        return self.hostReplica(stored, identity, replica, partition)
     }
 
     /// Creates and hosts a replica; `partition` is nil for the catalog and for a removed partition.
-    private mutating func host(
+    private mutating func hostReplica(
         _ stored: StoredGroup,
         _ identity: ReplicaID,
-        _ restored: Restored,
+        _ restored: RestoredRaftState,
         _ partition: Partition?
     ) -> GroupReplica {
         let group: GroupReplica
         if let partition {
             let replica = PartitionReplica(stored, identity, restored, partition, &self.turn)
-            replica.expect(self.readership(of: replica.home))
-            replica.expect(Kin(of: replica.id, self.catalog))
-            self.features.note(replica)
+            replica.setInitialReaders(self.subscribers(of: replica.home))
+            replica.setLineage(ReplicaLineage(of: replica.id, self.catalog))
+            self.features.recordUse(replica)
             group = replica
         } else if stored.id == .catalog {
             group = CatalogReplica(stored, identity, restored, &self.turn)
@@ -87,144 +88,145 @@ extension Node {
         return group
     }
 
-    // MARK: Founding
+    // MARK: Creating replicas
 
-    /// Founds a group's replica with an empty log, unless the store has anything of it: a replica
-    /// must not forget its vote or what it acknowledged, whatever made the catalog forget it.
-    mutating func found(_ id: PartitionID, _ members: Configuration) -> GroupReplica? {
+    /// Creates a replica with an empty log, or restores it if the store has any of its state.
+    ///
+    /// A replica must never forget its vote or acknowledged entries, even if the catalog forgot the
+    /// replica.
+    mutating func createReplica(_ id: PartitionID, members: Configuration) -> GroupReplica? {
         guard let identity = self.ownReplica(of: id), !self.erased.contains(id) else { return nil }
         let stored = StoredGroup(id, self.turn.storage)
         do throws(StoreError) {
-            if stored.facts != nil { return try self.restoreGroup(id, as: identity) }
+            if stored.metadata != nil { return try self.restoreGroup(id, as: identity) }
         } catch {
             self.turn.failure = error
             return nil
         }
-        let group = self.host(stored, identity, .fresh(members), self.freshPartition(id))
-        group.found(with: members)
+        let group = self.hostReplica(stored, identity, .fresh(members), self.emptyPartition(id))
+        group.bootstrap(with: members)
         return group
     }
 
-    /// The replica here that a message is for.
+    /// Returns the local replica that a message addresses.
     ///
-    /// One that the catalog places here and that is not hosted yet begins without members, and
-    /// waits to be told by its leader.
-    mutating func group(_ id: PartitionID, called name: ReplicaID) -> GroupReplica? {
+    /// If the catalog assigns it here but it does not exist yet, it is created without members and
+    /// learns them from its leader.
+    mutating func findOrCreateReplica(_ id: PartitionID, as name: ReplicaID) -> GroupReplica? {
         if let group = self.groups[id] { return group.replica == name ? group : nil }
-        return self.ownReplica(of: id) == name ? self.found(id, .none) : nil
+        return self.ownReplica(of: id) == name ? self.createReplica(id, members: .none) : nil
     }
 
-    /// Founds a partition's group with the other founders, if this replica is one of them.
+    /// Creates a new partition's replica if this node is one of its initial members.
     ///
-    /// Any other waits to be let in by the group's leader.
-    mutating func foundPartition(_ partition: PlacedPartition) -> GroupReplica? {
+    /// Any other node waits for the group's leader to add it.
+    mutating func bootstrapPartition(_ partition: PlacedPartition) -> GroupReplica? {
         guard let identity = self.identity, partition.replicas.contains(identity),
             self.groups[partition.id] == nil
         else { return nil }
-        let founders = self.catalog.founders(of: partition)
-        guard founders.contains(identity) else { return nil }
-        return self.found(partition.id, Configuration(voters: founders))
+        let initialMembers = self.catalog.initialMembers(of: partition)
+        guard initialMembers.contains(identity) else { return nil }
+        return self.createReplica(partition.id, members: Configuration(voters: initialMembers))
     }
 
-    mutating func foundPartitions(of id: TableID) {
-        self.foundPartitions(self.catalog.partitions(of: id))
+    mutating func bootstrapPartitions(of id: TableID) {
+        self.bootstrapPartitions(self.catalog.partitions(of: id))
     }
 
-    mutating func foundPartitions(_ partitions: [PlacedPartition]) {
+    mutating func bootstrapPartitions(_ partitions: [PlacedPartition]) {
         for partition in partitions {
-            guard let group = self.foundPartition(partition) else { continue }
+            guard let group = self.bootstrapPartition(partition) else { continue }
             // The preferred leader need not wait: a fresh group has no leader to disturb.
             if partition.preferredLeader == self.identity {
                 group.campaign(&self.turn)
-                self.settle(group)
+                self.finishStep(of: group)
             }
         }
     }
 
     /// Removes a group and all that the store holds of it.
-    mutating func drop(_ id: PartitionID) {
-        guard self.turn.storage.journal.facts(of: id) != nil || self.groups[id] != nil else {
+    mutating func dropReplica(_ id: PartitionID) {
+        guard self.turn.storage.journal.metadata(of: id) != nil || self.groups[id] != nil else {
             return
         }
         self.cancelSnapshots(of: id)
         StoredGroup(id, self.turn.storage).erase()
         self.erased.append(id)
         guard let group = self.groups.remove(id) else { return }
-        // One that has moved away goes on elsewhere.
-        if self.catalog.place(of: id) == nil { self.tellEnd(of: group) }
-        group.loseWaiters(&self.turn)
-        self.carryOut(group)
+        // A partition that has only moved continues on other nodes.
+        if self.catalog.placement(of: id) == nil { self.sendPartitionEnded(for: group) }
+        group.failWaiters(&self.turn)
+        self.executeOutputs(of: group)
     }
 
-    /// Drops the replica here if its partition is gone or has moved away, perhaps to return under
-    /// another name.
-    mutating func followPlace(of id: PartitionID) {
-        self.requests.leaderHints.forget(id)
-        guard let wanted = self.ownReplica(of: id) else { return self.drop(id) }
-        if let group = self.groups[id], group.replica != wanted { self.drop(id) }
+    /// Drops the local replica if the catalog no longer assigns it to this node under the same ID.
+    mutating func reconcilePlacement(of id: PartitionID) {
+        self.requests.leaderHints.remove(id)
+        guard let wanted = self.ownReplica(of: id) else { return self.dropReplica(id) }
+        if let group = self.groups[id], group.replica != wanted { self.dropReplica(id) }
     }
 
-    /// Tells the leader that a group's table is gone.
+    /// Notifies a group's leader that its table was deleted.
     ///
-    /// It may be cut off from the catalog's leader for long. The lease between the two nodes goes
-    /// on, and by that it would answer for whatever table has the name by now.
-    private mutating func tellEnd(of group: GroupReplica) {
-        guard let leader = group.followed?.node, leader != self.settings.id else { return }
+    /// The leader may be cut off from the catalog leader while its node-level lease stays valid. It
+    /// would then serve requests meant for a new table of the same name.
+    private mutating func sendPartitionEnded(for group: GroupReplica) {
+        guard let leader = group.followedLeader?.node, leader != self.settings.id else { return }
         self.outbox.send(.partitionEnded(group.id), to: leader)
     }
 
-    /// A follower knows that a partition's table is gone, which this node may not.
-    mutating func partitionEnded(_ id: PartitionID) {
+    /// Handles a follower's report that a partition's table was deleted.
+    mutating func handlePartitionEnded(_ id: PartitionID) {
         guard let group = self.groups[partition: id], self.catalog.map.partition(id) != nil,
             self.settings.bug != .endUnheard
         else { return }
-        group.end(&self.turn)
-        self.carryOut(group)
+        group.markTableDeleted(&self.turn)
+        self.executeOutputs(of: group)
     }
 
     // MARK: After a snapshot
 
-    /// After the commit: groups whose snapshot is complete are read back like at a start.
+    /// Reloads the groups whose snapshot has ended, as at startup; call it after the commit.
     mutating func finishInstalling() {
         let installed = self.turn.schedule.takeInstalled()
         for id in installed {
             guard let former = self.groups.remove(id) else { continue }
             do throws(StoreError) {
-                try self.restoreGroup(id, as: former.replica)?.succeed(former)
+                try self.restoreGroup(id, as: former.replica)?.inheritState(from: former)
             } catch {
                 self.turn.failure = error
             }
         }
-        if installed.contains(.catalog) { self.catalogJumped = true }
-        // What the catalog places here and is not hosted yet.
-        for partition in self.catalog.hosted.flatMap(self.catalog.groups(of:)) {
-            _ = self.foundPartition(partition)
+        if installed.contains(.catalog) { self.catalogWasReplaced = true }
+        // Create the assigned replicas that do not exist yet.
+        for partition in self.catalog.hosted.flatMap(self.catalog.raftGroups(of:)) {
+            _ = self.bootstrapPartition(partition)
         }
     }
 
-    /// A catalog that jumped ahead has passed the end of tables, and changes of others.
-    mutating func followCatalog() {
-        self.catalogJumped = false
-        // Also those that a process that died right after its jump has left behind.
+    /// Updates the local groups after a catalog snapshot skipped over table deletions and changes.
+    mutating func reconcileAfterCatalogSnapshot() {
+        self.catalogWasReplaced = false
+        // Include stored groups left behind by a process that died right after a snapshot.
         let stored = self.turn.storage.journal.groups
         let hosted = self.groups.slots.compactMap { $0?.id }
         for id in Set(stored).union(hosted).sorted(by: { $0.number < $1.number })
         where id != .catalog {
-            self.followPlace(of: id)
+            self.reconcilePlacement(of: id)
         }
-        self.followRoster()
-        for table in self.catalog.sealedTables + self.catalog.tables { self.tableChanged(table.id) }
-        for home in self.catalog.hosted { self.lineageChanged(of: home) }
-        for table in self.catalog.tables { self.rounds.changed(table) }
-        for id in self.remembered.subtracting(self.catalog.homes) { self.forget(id) }
+        self.updateStableMembers()
+        for table in self.catalog.sealedTables + self.catalog.tables { self.refreshSubscribers(of: table.id) }
+        for home in self.catalog.hosted { self.refreshLineage(of: home) }
+        for table in self.catalog.tables { self.reconciler.tableDidChange(table) }
+        for id in self.trackedTables.subtracting(self.catalog.tableAndIndexIDs) { self.removeTableState(id) }
     }
 
-    // MARK: What replicas are told of their table
+    // MARK: Table metadata for replicas
 
-    /// What the partitions of a table or of a global index are told of it.
+    /// Returns the metadata that the partitions of a table or global index need.
     private func descriptor(_ id: TableID) -> TableDescriptor? {
         var descriptor: TableDescriptor
-        if let table = self.catalog.streamedTable(id) {
+        if let table = self.catalog.liveOrSealedTable(id) {
             descriptor = TableDescriptor(
                 id: table.id,
                 name: table.name,
@@ -247,42 +249,42 @@ extension Node {
         return descriptor
     }
 
-    /// An empty partition; nil for the catalog, and for what the catalog does not name.
-    private func freshPartition(_ id: PartitionID) -> Partition? {
-        guard let home = self.catalog.home(of: id), let descriptor = self.descriptor(home),
-            let place = self.catalog.place(of: id)
+    /// Returns an empty partition, or nil for the catalog group and for unknown IDs.
+    private func emptyPartition(_ id: PartitionID) -> Partition? {
+        guard let home = self.catalog.tableID(of: id), let descriptor = self.descriptor(home),
+            let placed = self.catalog.placement(of: id)
         else { return nil }
         var partition = Partition(
             id: id,
             descriptor: descriptor,
-            range: place.range,
+            range: placed.range,
             region: self.settings.region,
-            isHeir: place.generation > 0
+            isChild: placed.generation > 0
         )
-        self.prepare(&partition, of: home)
+        self.applyTestSettings(to: &partition, of: home)
         return partition
     }
 
-    /// A partition as it was when the node went down; nil as for ``freshPartition(_:)``.
-    private func storedPartition(_ stored: StoredGroup) throws(StoreError) -> Partition? {
+    /// Loads a partition from the store, or returns nil if the catalog does not list it.
+    private func restorePartition(_ stored: StoredGroup) throws(StoreError) -> Partition? {
         let id = stored.id
-        guard let home = self.catalog.home(of: id), let descriptor = self.descriptor(home),
-            let place = self.catalog.place(of: id)
+        guard let home = self.catalog.tableID(of: id), let descriptor = self.descriptor(home),
+            let placed = self.catalog.placement(of: id)
         else { return nil }
         var partition = try Partition.restored(
             id: id,
             descriptor: descriptor,
-            range: place.range,
+            range: placed.range,
             region: self.settings.region,
-            isHeir: place.generation > 0,
+            isChild: placed.generation > 0,
             from: self.turn.store
         )
         try self.replay(stored, &partition)
-        self.prepare(&partition, of: home)
+        self.applyTestSettings(to: &partition, of: home)
         return partition
     }
 
-    /// Applies what the items had not written to disk.
+    /// Replays the log entries that the item store had not persisted.
     private func replay(
         _ stored: StoredGroup,
         _ partition: inout Partition
@@ -292,41 +294,41 @@ extension Node {
             if entry.kind == .command {
                 _ = try partition.apply(entry.payload, at: entry.index.value, store)
             } else {
-                partition.skip(entry.index.value)
+                partition.skipEntry(entry.index.value)
             }
         }
         partition.persistMeta(into: store)
-        try self.turn.storage.commitRestored()
+        try self.turn.storage.commitReplayed()
         partition.turnCommitted()
     }
 
-    /// Hands the settings that are a simulation's down to a partition.
-    private func prepare(_ partition: inout Partition, of table: TableID) {
+    /// Passes the injected bug and the history recording settings to a partition.
+    private func applyTestSettings(to partition: inout Partition, of table: TableID) {
         partition.bug = self.settings.bug
         guard self.settings.recordsApplies else { return }
-        let founders = self.catalog.firstPlaced(of: table)
-        partition.recordApplies(founders: founders, isHybrid: self.settings.stampsAreHybrid)
+        let initialMembers = self.catalog.initialPartitions(of: table)
+        partition.recordApplies(initialPartitions: initialMembers, isHybrid: self.settings.usesHybridClock)
     }
 
-    /// Who is to follow the changes of a table's partitions; nobody follows those of an index.
-    func readership(of id: TableID) -> Readership {
-        var readers = Readership()
+    /// Returns the consumers of a table's changes; an index has none.
+    func subscribers(of id: TableID) -> FeedSubscribers {
+        var readers = FeedSubscribers()
         readers.version = self.catalog.version
-        guard let table = self.catalog.streamedTable(id) else { return readers }
+        guard let table = self.catalog.liveOrSealedTable(id) else { return readers }
         readers.isSealed = self.catalog.table(id) == nil
         let own = self.settings.region
         readers.table = table.name
         readers.quorum = .init(table, in: own)
-        // The regions of a strong table are told nothing: each has the same log.
+        // An MRSC table needs no asynchronous replication, because all regions share its log.
         readers.isGlobal = table.isGlobal && !table.isStrong
         let others = (table.global?.replicas ?? []).filter { $0.region != own && !table.isStrong }
-        readers.isBeingLeft = others.contains { $0.status == .deleting || $0.disassociation != nil }
+        readers.hasLeavingRegion = others.contains { $0.status == .deleting || $0.disassociation != nil }
         readers.isLeaving = table.global?.status(of: own) == .deleting
         readers.regions = others.filter { $0.status != .deleting }.map {
             .init(
-                Membership($0.region, since: $0.joined),
-                joined: table.global?.joined($0.region) ?? $0.joined,
-                isSponsored: $0.sponsor == own,
+                ReplicaMembership($0.region, since: $0.joined),
+                joined: table.global?.joinTimestamp(of: $0.region) ?? $0.joined,
+                needsFullBackfill: $0.backfillSource == own,
                 isActive: $0.status == .active
             )
         }
@@ -337,7 +339,7 @@ extension Node {
             .init(StreamID($0.enabledAt), StreamImages($0.view))
         }
         if let since = table.exportsSince {
-            // Also where no stream shows the changes, or not all of them.
+            // Exports need both images, even if the table has no stream or a narrower one.
             readers.stream = .init(readers.stream?.id ?? StreamID(since), [.old, .new])
         }
         readers.archive = table.options.archive.map {
@@ -347,29 +349,29 @@ extension Node {
         return readers
     }
 
-    /// A split or a merge of a table or an index has got on.
-    mutating func follow(_ change: Catalog.LineageChange) {
-        for id in change.dropped { self.drop(id) }
-        self.foundPartitions(change.founded.compactMap { self.catalog.map.partition($0) })
-        self.lineageChanged(of: change.home)
+    /// Updates the local groups after a step of a split or merge.
+    mutating func applyToGroups(_ change: Catalog.LineageChange) {
+        for id in change.dropped { self.dropReplica(id) }
+        self.bootstrapPartitions(change.created.compactMap { self.catalog.map.partition($0) })
+        self.refreshLineage(of: change.table)
     }
 
-    mutating func lineageChanged(of home: TableID) {
-        for partition in self.catalog.groups(of: home) {
+    mutating func refreshLineage(of home: TableID) {
+        for partition in self.catalog.raftGroups(of: home) {
             let group = self.groups[partition: partition.id]
-            group?.follow(Kin(of: partition.id, self.catalog), &self.turn)
+            group?.updateLineage(ReplicaLineage(of: partition.id, self.catalog), &self.turn)
         }
     }
 
-    /// The catalog changed a table, or has sealed it: who follows its partitions may be others.
-    mutating func tableChanged(_ id: TableID) {
-        guard let table = self.catalog.streamedTable(id) else { return }
-        self.features.note(table)
-        let readers = self.readership(of: id)
-        for partition in self.catalog.groups(of: id) {
+    /// Updates the consumers of a table's partitions after the table was changed or sealed.
+    mutating func refreshSubscribers(of id: TableID) {
+        guard let table = self.catalog.liveOrSealedTable(id) else { return }
+        self.features.recordUse(table)
+        let readers = self.subscribers(of: id)
+        for partition in self.catalog.raftGroups(of: id) {
             guard let group = self.groups[partition: partition.id] else { continue }
-            group.follow(readers, &self.turn)
-            if group.awaitsSeal { self.tellEnd(of: group) }
+            group.updateReaders(readers, &self.turn)
+            if group.awaitsSeal { self.sendPartitionEnded(for: group) }
         }
     }
 }

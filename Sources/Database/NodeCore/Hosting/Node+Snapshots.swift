@@ -8,30 +8,31 @@ import Primitives
 import Raft
 import RaftGroups
 
-/// A snapshot on its way to a replica that the log cannot catch up: the log that is kept, then
-/// every record of the group as it lies in this node's store.
+/// A snapshot being sent to a replica that cannot catch up from the log.
+///
+/// It carries the retained log, then all of the group's stored records.
 struct OutgoingSnapshot {
     let group: PartitionID
     let peer: ReplicaID
     let view: SnapshotID
-    /// Where the log began when the view was taken.
+    /// The log's base when the store snapshot was opened.
     let base: LogPosition
-    let beginning: SnapshotBeginning
-    /// It fills a replica that moves, and so is in no hurry.
-    let isPaced: Bool
-    /// Its next part waits for ``MoveTraffic``.
+    let header: RaftSnapshotHeader
+    /// Whether the snapshot is for a replica move, and therefore rate-limited.
+    let isThrottled: Bool
+    /// Whether the next chunk is waiting for the ``RebalanceThrottle``.
     var isHeld = false
-    /// The last entry that was sent; the log goes as far as the items do.
+    /// The last entry sent; entries are sent up to the snapshot's applied index.
     var sent: LogPosition
-    /// The space and key after which to go on.
-    var space: Space
+    /// The key space in which sending resumes, after the key `after`.
+    var space: StoreSpace
     var after: [UInt8]?
     var sequence: UInt64 = 0
     var isLastSent = false
     var deadline: Instant
 
     func chunkBytes(_ settings: NodeSettings) -> Int {
-        min(settings.snapshotChunkBytes, self.isPaced ? NodeLimits.moveChunkBytes : .max)
+        min(settings.snapshotChunkBytes, self.isThrottled ? NodeLimits.moveChunkBytes : .max)
     }
 }
 
@@ -43,54 +44,54 @@ extension SnapshotChunk {
 }
 
 extension Node {
-    static let snapshotSpaces: [Space] = [.meta, .item, .ledger, .index, .transaction]
+    static let snapshotSpaces: [StoreSpace] = [.meta, .item, .ledger, .index, .transaction]
 
     mutating func beginSnapshot(_ group: GroupReplica, to peer: ReplicaID) {
         let id = group.id
         guard self.outgoingSnapshots.ids(where: { $0.group == id && $0.peer == peer }).isEmpty
         else { return }
-        // What the turn under way applied, and then perhaps gave up, is not in the view yet: the
-        // peer asks again.
-        let base = group.logEnds.base
+        // Entries applied, and perhaps compacted, in this turn are not in the store yet. In that
+        // case the snapshot fails and is requested again.
+        let base = group.logBounds.base
         guard self.outgoingSnapshots.count < NodeLimits.snapshotStreamsMax,
-            let facts = StoredGroup(id, self.turn.storage).facts, base.index <= facts.applied
+            let metadata = StoredGroup(id, self.turn.storage).metadata, base.index <= metadata.applied
         else { return group.snapshotEnded(to: peer, succeeded: false, now: self.turn.now) }
-        group.snapshotBegan(to: peer, asOf: facts.applied, now: self.turn.now)
-        self.turn.storage.journal.hold(id)
+        group.snapshotBegan(to: peer, asOf: metadata.applied, now: self.turn.now)
+        self.turn.storage.journal.pinLog(id)
         let stream = self.outgoingSnapshots.insert(
             OutgoingSnapshot(
                 group: id,
                 peer: peer,
                 view: self.turn.store.openSnapshot(),
                 base: base,
-                beginning: SnapshotBeginning(
-                    applied: facts.applied,
-                    members: facts.members,
-                    membersIndex: facts.membersIndex
+                header: RaftSnapshotHeader(
+                    applied: metadata.applied,
+                    members: metadata.members,
+                    membersIndex: metadata.membersIndex
                 ),
-                isPaced: self.catalog.isArriving(peer, in: group),
+                isThrottled: self.catalog.isArriving(peer, in: group),
                 sent: base,
                 space: Self.snapshotSpaces[0],
-                deadline: self.turn.now + GroupTiming.snapshotPatience
+                deadline: self.turn.now + GroupTiming.snapshotTimeout
             )
         )
-        self.sendChunk(stream)
+        self.sendSnapshotChunk(stream)
     }
 
-    /// Goes on with those that ``MoveTraffic`` has held back; who has waited longest goes first.
+    /// Resumes throttled snapshots, starting with the one that has waited longest.
     mutating func resumeSnapshots() {
         let held = self.outgoingSnapshots.ids(where: \.isHeld).sorted {
             self.outgoingSnapshots[$0]!.deadline < self.outgoingSnapshots[$1]!.deadline
         }
-        for stream in held { self.sendChunk(stream) }
+        for stream in held { self.sendSnapshotChunk(stream) }
     }
 
-    /// Sends the next records, about a chunk's worth: one bounded step.
-    private mutating func sendChunk(_ stream: UInt64) {
+    /// Sends the next chunk of a snapshot.
+    private mutating func sendSnapshotChunk(_ stream: UInt64) {
         guard var snapshot = self.outgoingSnapshots[stream],
             let group = self.groups[snapshot.group]
         else { return self.endSnapshot(stream, succeeded: false) }
-        snapshot.isHeld = snapshot.isPaced && !self.moving.traffic.hasRoom
+        snapshot.isHeld = snapshot.isThrottled && !self.rebalancer.traffic.canSend
         if snapshot.isHeld {
             self.outgoingSnapshots[stream] = snapshot
             return
@@ -99,13 +100,13 @@ extension Node {
         var entries: [Entry] = []
         var records: [SnapshotChunk.Record] = []
         do throws(StoreError) {
-            entries = try self.entries(&snapshot)
-            if entries.isEmpty { try self.collect(&snapshot, into: &records) }
+            entries = try self.readSnapshotEntries(&snapshot)
+            if entries.isEmpty { try self.readSnapshotRecords(&snapshot, into: &records) }
         } catch {
             self.turn.failure = error
             return self.endSnapshot(stream, succeeded: false)
         }
-        snapshot.deadline = self.turn.now + GroupTiming.snapshotPatience
+        snapshot.deadline = self.turn.now + GroupTiming.snapshotTimeout
         let chunk = SnapshotChunk(
             group: snapshot.group,
             from: group.replica,
@@ -115,24 +116,24 @@ extension Node {
             stream: stream,
             sequence: snapshot.sequence,
             isLast: snapshot.isLastSent,
-            beginning: snapshot.sequence == 0 ? snapshot.beginning : nil,
+            header: snapshot.sequence == 0 ? snapshot.header : nil,
             previous: previous,
             entries: entries,
             records: records
         )
         self.outgoingSnapshots[stream] = snapshot
-        if snapshot.isPaced { self.moving.traffic.sent(chunk.bytes) }
+        if snapshot.isThrottled { self.rebalancer.traffic.recordSent(chunk.bytes) }
         self.outbox.send(.snapshotChunk(chunk), to: snapshot.peer.node)
     }
 
-    /// The next entries of the log; none once it is sent.
-    private func entries(_ snapshot: inout OutgoingSnapshot) throws(StoreError) -> [Entry] {
-        guard snapshot.sent.index < snapshot.beginning.applied else { return [] }
+    /// Returns the next log entries, or none once the whole log is sent.
+    private func readSnapshotEntries(_ snapshot: inout OutgoingSnapshot) throws(StoreError) -> [Entry] {
+        guard snapshot.sent.index < snapshot.header.applied else { return [] }
         let entries = try self.turn.storage.journal.entries(
             snapshot.group,
             snapshot.sent.index.next,
             through: min(
-                snapshot.beginning.applied,
+                snapshot.header.applied,
                 snapshot.sent.index.advanced(by: ConsensusLimits.appendEntriesMax)
             ),
             bytesMax: snapshot.chunkBytes(self.settings)
@@ -144,7 +145,7 @@ extension Node {
         return entries
     }
 
-    private func collect(
+    private func readSnapshotRecords(
         _ snapshot: inout OutgoingSnapshot,
         into records: inout [SnapshotChunk.Record]
     ) throws(StoreError) {
@@ -166,7 +167,7 @@ extension Node {
                 last = key
                 var value = Array(value)
                 if self.settings.bug == .snapshotWithoutStamps, space == .item {
-                    value = Self.withoutStamp(key, value)
+                    value = Self.withoutTimestamp(key: key, value: value)
                 }
                 records.append(.init(space: space.rawValue, key: key, value: value))
                 bytes += key.count + value.count
@@ -177,7 +178,7 @@ extension Node {
                 return
             }
             let following = Self.snapshotSpaces.drop { $0 != space }.dropFirst()
-            guard let next = following.first(where: { !self.leavesOut($0) }) else {
+            guard let next = following.first(where: { !self.isOmittedByBug($0) }) else {
                 snapshot.isLastSent = true
                 return
             }
@@ -186,14 +187,14 @@ extension Node {
         }
     }
 
-    /// ``Bug/snapshotWithoutEntries`` and ``Bug/snapshotWithoutMarks``.
-    private func leavesOut(_ space: Space) -> Bool {
+    /// Implements ``Bug/snapshotWithoutEntries`` and ``Bug/snapshotWithoutMarks``.
+    private func isOmittedByBug(_ space: StoreSpace) -> Bool {
         space == .index && self.settings.bug == .snapshotWithoutEntries
             || space == .transaction && self.settings.bug == .snapshotWithoutMarks
     }
 
-    /// ``Bug/snapshotWithoutStamps``: a record that anything replaces.
-    private static func withoutStamp(_ key: [UInt8], _ value: [UInt8]) -> [UInt8] {
+    /// Implements ``Bug/snapshotWithoutStamps`` by making a record lose every conflict.
+    private static func withoutTimestamp(key: [UInt8], value: [UInt8]) -> [UInt8] {
         guard let record = try? ItemRecord(value) else { return value }
         let stripped = ItemRecord(
             key: ItemKey(trusted: Array(key.dropFirst(8))),
@@ -204,11 +205,11 @@ extension Node {
         return stripped.bytes
     }
 
-    mutating func snapshotChunkReceived(
+    mutating func handleSnapshotAck(
         _ group: PartitionID,
-        _ from: ReplicaID,
-        _ stream: UInt64,
-        _ sequence: UInt64
+        from: ReplicaID,
+        stream: UInt64,
+        sequence: UInt64
     ) {
         guard var snapshot = self.outgoingSnapshots[stream], snapshot.group == group,
             snapshot.peer == from, snapshot.sequence == sequence
@@ -216,13 +217,13 @@ extension Node {
         guard !snapshot.isLastSent else { return self.endSnapshot(stream, succeeded: true) }
         snapshot.sequence += 1
         self.outgoingSnapshots[stream] = snapshot
-        self.sendChunk(stream)
+        self.sendSnapshotChunk(stream)
     }
 
     mutating func endSnapshot(_ stream: UInt64, succeeded: Bool) {
         guard let snapshot = self.outgoingSnapshots.remove(stream) else { return }
         self.turn.store.closeSnapshot(snapshot.view)
-        self.turn.storage.journal.release(snapshot.group)
+        self.turn.storage.journal.unpinLog(snapshot.group)
         guard let group = self.groups[snapshot.group] else { return }
         group.snapshotEnded(to: snapshot.peer, succeeded: succeeded, now: self.turn.now)
         self.turn.schedule.markDirty(group)
@@ -235,7 +236,7 @@ extension Node {
     }
 
     mutating func expireSnapshots() {
-        guard self.rhythm.isDue(every: 25) else { return }
+        guard self.timers.isDue(every: 25) else { return }
         for case let group? in self.groups.slots { group.expireSnapshot(&self.turn) }
         for stream in self.outgoingSnapshots.ids(where: { $0.deadline <= self.turn.now }) {
             self.endSnapshot(stream, succeeded: false)
@@ -245,12 +246,12 @@ extension Node {
     // MARK: Receiving
 
     mutating func receive(_ chunk: SnapshotChunk) {
-        guard let group = self.group(chunk.group, called: chunk.to),
+        guard let group = self.findOrCreateReplica(chunk.group, as: chunk.to),
             group.receive(chunk, &self.turn)
         else { return }
-        if chunk.group == .catalog, chunk.beginning != nil { self.keepCatalog() }
+        if chunk.group == .catalog, chunk.header != nil { self.preserveCatalog() }
         if self.catalog.isArriving(chunk.to, in: group) {
-            self.moving.traffic.received(chunk.bytes)
+            self.rebalancer.traffic.recordReceived(chunk.bytes)
         }
         self.outbox.send(
             .snapshotReceived(

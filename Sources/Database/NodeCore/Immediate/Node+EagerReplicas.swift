@@ -5,12 +5,12 @@ import Placement
 import Primitives
 import RaftGroups
 
-/// What the catalog's leader has exchanged with other regions about the global tables in flux.
-struct EagerExchange {
+/// The states of changing global tables that the catalog leader has exchanged with other regions.
+struct EagerTableSync {
     struct Notice {
         let table: String
         let sender: NodeID
-        let notice: GlobalTableNotice
+        let notice: GlobalTableSyncRequest
         /// The catalog's version when the notice was last handled.
         var handledAt: UInt64
     }
@@ -31,10 +31,10 @@ struct EagerExchange {
 /// sends each version once, and the receiver handles that state again whenever its own catalog has
 /// changed, which has the effect of a repetition. The periodic rounds still repair any loss.
 extension Node {
-    mutating func remember(_ notice: GlobalTableNotice, of table: String, from sender: NodeID) {
-        self.rhythm.beginEagerPeriod(now: self.turn.now)
+    mutating func cacheNotice(_ notice: GlobalTableSyncRequest, of table: String, from sender: NodeID) {
+        self.timers.beginEagerPeriod(now: self.turn.now)
         self.exchanged.notices.removeAll { $0.table == table && $0.sender == sender }
-        guard self.exchanged.notices.count < EagerExchange.noticesMax else { return }
+        guard self.exchanged.notices.count < EagerTableSync.noticesMax else { return }
         self.exchanged.notices.append(
             .init(table: table, sender: sender, notice: notice, handledAt: self.catalog.version)
         )
@@ -54,20 +54,20 @@ extension Node {
 
     /// Runs the catalog leader's round over the global tables.
     mutating func reconcileReplicasEagerly() {
-        for place in self.exchanged.notices.indices
-        where self.exchanged.notices[place].handledAt != self.catalog.version {
-            self.exchanged.notices[place].handledAt = self.catalog.version
-            self.receive(self.exchanged.notices[place].notice, isRepeated: true)
+        for index in self.exchanged.notices.indices
+        where self.exchanged.notices[index].handledAt != self.catalog.version {
+            self.exchanged.notices[index].handledAt = self.catalog.version
+            self.receive(self.exchanged.notices[index].notice, isRepeated: true)
         }
         // A round over a table with a proposal in flight would propose a stale change.
         guard self.groups[.catalog]?.waiterCount == 0 else { return }
-        self.rounds.exact = self.turn.clocks.exact
+        self.reconciler.unskewedTime = self.turn.clocks.unskewed
         let sent = self.exchanged.sent
-        let steps = self.rounds.round(self.catalog, onlyGlobalTables: true).filter { step in
-            guard case .tell(_, let table) = step else { return true }
+        let steps = self.reconciler.reconcile(self.catalog, onlyGlobalTables: true).filter { step in
+            guard case .sendRecord(_, let table) = step else { return true }
             self.exchanged.sent[table.id] = table.version
             return sent[table.id] != table.version
         }
-        self.carryOut(steps)
+        self.execute(steps)
     }
 }

@@ -12,7 +12,7 @@ extension Node {
                 self.flush(group)
             }
             if !self.requests.unindexed.isEmpty { self.releaseIndexedWrites() }
-            if self.rhythm.isEager(now: self.turn.now) { self.reconcileEagerly() }
+            if self.timers.isEager(now: self.turn.now) { self.reconcileEagerly() }
             if !self.requests.tableWaits.isEmpty { self.releaseTableWaits() }
             if !self.requests.deliveries.isEmpty { self.advanceDeliveries() }
             guard self.turn.schedule.hasNext else { return }

@@ -3,7 +3,7 @@ import RaftGroups
 
 /// The acknowledgement of a write that is committed, but not yet in the table's global indexes.
 struct UnindexedWrite {
-    var pending: Pending
+    var pending: PendingResponse
     var partition: PartitionID
     /// The indexes must contain the partition's log up to and including this entry.
     var entry: UInt64
@@ -17,13 +17,13 @@ struct UnindexedWrite {
 extension Node {
     /// Sends the outcome of work that `group` has applied, or holds it until the indexes catch up.
     @inline(__always)
-    mutating func acknowledge(_ pending: consuming Pending, of group: GroupReplica) {
+    mutating func acknowledge(_ pending: consuming PendingResponse, of group: GroupReplica) {
         if self.settings.isImmediate, self.holdUntilIndexed(copy pending, group) { return }
-        self.tell(pending)
+        self.sendResponse(pending)
     }
 
-    /// - Returns: false if the caller is to send the outcome now.
-    private mutating func holdUntilIndexed(_ pending: Pending, _ group: GroupReplica) -> Bool {
+    /// Holds a write's response until it is indexed, or returns false if it can be sent now.
+    private mutating func holdUntilIndexed(_ pending: PendingResponse, _ group: GroupReplica) -> Bool {
         guard pending.acknowledgesWrite,
             let entry = (group as? PartitionReplica)?.lastUnindexedEntry
         else { return false }
@@ -46,9 +46,9 @@ extension Node {
         for write in writes {
             let group = self.groups[partition: write.partition]
             if group?.indexesContain(entry: write.entry) == true {
-                self.tell(write.pending)
-            } else if group?.serves != true || write.deadline <= self.turn.now {
-                self.reportUnknown(write.pending, wasRead: false)
+                self.sendResponse(write.pending)
+            } else if group?.isReadyLeader != true || write.deadline <= self.turn.now {
+                self.reportUnknownOutcome(write.pending, wasRead: false)
             } else {
                 self.requests.unindexed.append(write)
             }
@@ -56,18 +56,18 @@ extension Node {
     }
 }
 
-extension Pending {
+extension PendingResponse {
     /// Whether a client's write may be reported as successful because of this outcome.
     fileprivate var acknowledgesWrite: Bool {
         switch self {
         case .work(.feed, _): false
-        case .answer, .work(_, .written): true
+        case .success, .work(_, .written): true
         case .work(_, .transaction(let result)):
             switch result {
-            case .prepared, .committed, .done, .settled, .tokenUsed: true
-            case .refused, .tooLarge, .cancelled, .sights, .oversized, .token: false
+            case .prepared, .committed, .done, .resolved, .tokenUsed: true
+            case .rejected, .tooLarge, .cancelled, .observations, .oversized, .token: false
             }
-        case .work, .refusal, .replication, .catalog: false
+        case .work, .rejection, .replication, .catalog: false
         }
     }
 }

@@ -27,7 +27,7 @@ extension Node {
     mutating func respond(to request: CatalogRequest, changing table: TableRecord) {
         let description = self.description(of: table)
         guard self.settings.isImmediate, !self.isComplete(request.operation, on: table) else {
-            return self.succeed(request.origin, request.answer ?? .tableChanged(description))
+            return self.succeed(request.origin, request.response ?? .tableChanged(description))
         }
         self.requests.tableWaits.append(
             TableWait(
@@ -91,13 +91,13 @@ extension Node {
             } else {
                 description.status = .deleting
             }
-            self.succeed(request.origin, request.answer ?? .tableChanged(description))
+            self.succeed(request.origin, request.response ?? .tableChanged(description))
         }
         return true
     }
 
     private func isStable(_ table: TableRecord) -> Bool {
-        guard !table.isPassing, table.global?.hasDisassociation != true else { return false }
+        guard !table.isInTransition, table.global?.hasDisassociation != true else { return false }
         guard let replicas = table.global?.replicas else { return true }
         // A strongly consistent table with one replica left is about to become a regional table.
         return replicas.allSatisfy { $0.status == .active } && (table.isGlobal || !table.isStrong)
@@ -108,11 +108,11 @@ extension Node {
         case .create: return self.isStable(table)
         case .delete: return false
         case .update(let update) where update.disassociation != nil: return self.isStable(table)
-        case .update(let update) where update.replicas.isEmpty: return !table.isPassing
+        case .update(let update) where update.replicas.isEmpty: return !table.isInTransition
         case .update:
             // Only the catalog's leader learns which version of the table the other regions have.
             let awaitsRegions =
-                self.catalogLeader == self.settings.id && !self.rounds.isKnownEverywhere(table)
+                self.catalogLeader == self.settings.id && !self.reconciler.isKnownEverywhere(table)
             return self.isStable(table) && !awaitsRegions
         case .option(.updateTimeToLive):
             let status = table.options.timeToLive?.status
@@ -125,7 +125,7 @@ extension Node {
     mutating func reconcileEagerly() {
         self.backfillEagerly()
         self.reportProgress()
-        self.reportIndexes()
+        self.reportIndexProgress()
         guard self.leadsCatalog(now: self.turn.now), self.groups[.catalog]?.waiterCount == 0 else {
             return
         }
@@ -133,7 +133,7 @@ extension Node {
             guard case .committed = wait.stage, let table = self.catalog.table(wait.table),
                 table.global == nil
             else { continue }
-            self.carryOut(self.rounds.next(table, self.catalog))
+            self.execute(self.reconciler.nextSteps(for: table, in: self.catalog))
         }
         self.reconcileReplicasEagerly()
     }

@@ -1,7 +1,7 @@
 import DataModel
 import Primitives
 
-/// What stands in many kinds of messages.
+/// Decoders for fields that many messages share.
 extension ByteReader {
     mutating func instant() throws(DecodingError) -> Instant {
         Instant(nanoseconds: try self.u64())
@@ -19,15 +19,15 @@ extension ByteReader {
         return blocks
     }
 
-    /// A number of which sums do not overflow, whoever sent it.
-    mutating func amount(below bound: UInt64 = 1 << 48) throws(DecodingError) -> Int {
+    /// Reads an integer that is small enough to be summed without overflow.
+    mutating func boundedInt(below bound: UInt64 = 1 << 48) throws(DecodingError) -> Int {
         let value = try self.varint()
         guard value < bound else { throw DecodingError(offset: self.offset) }
         return Int(value)
     }
 
     /// Capacity units.
-    mutating func units() throws(DecodingError) -> Int { try self.amount(below: 1 << 32) }
+    mutating func units() throws(DecodingError) -> Int { try self.boundedInt(below: 1 << 32) }
 }
 
 extension ByteWriter {

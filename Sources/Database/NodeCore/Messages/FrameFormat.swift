@@ -1,16 +1,17 @@
 public import Primitives
 
-/// How messages lie on a stream between two nodes.
+/// The framing of messages on a connection between two nodes.
 ///
-/// A stream begins with a hello (magic u32, cluster key u64, sender u16, its ``Formats`` as three
-/// u16) and goes on with frames: length u32, send time u64 (the machine's monotonic clock),
-/// message. A node that takes the stream answers with its own formats, and says nothing more on it.
-/// Hello and answer are the same in all formats: they are how nodes learn each other's.
+/// A connection starts with a hello: magic u32, cluster key u64, sender u16, and the sender's
+/// ``Formats`` as three u16. Frames follow: length u32, send time u64 (the machine's monotonic
+/// clock), and the message. The accepting node responds with its own formats and sends nothing
+/// else. The handshake is the same in all versions, because nodes use it to learn each other's
+/// formats.
 public enum FrameFormat {
     /// The first four bytes of a stream: "ATL2".
     public static let magic: UInt32 = 0x324C_5441
-    public static let helloSize = 14 + Self.answerSize
-    public static let answerSize = 6
+    public static let helloSize = 14 + Self.responseSize
+    public static let responseSize = 6
     public static let headerSize = 12
     /// The largest frame: a batch of items, or a chunk of a snapshot.
     public static let frameMax = 64 << 20
@@ -23,17 +24,17 @@ public enum FrameFormat {
         writer.u32(self.magic)
         writer.u64(clusterKey)
         writer.u16(sender.index)
-        return writer.bytes + self.answer(formats)
+        return writer.bytes + self.helloResponse(formats)
     }
 
-    public static func answer(_ formats: Formats) -> [UInt8] {
-        var writer = ByteWriter(reserving: self.answerSize)
+    public static func helloResponse(_ formats: Formats) -> [UInt8] {
+        var writer = ByteWriter(reserving: self.responseSize)
         for format in [formats.oldest, formats.written, formats.newest] { writer.u16(format) }
         return writer.bytes
     }
 
-    /// What an answer says; nil while it is not whole.
-    public static func formats(inAnswer bytes: [UInt8]) -> Formats? {
+    /// Decodes a handshake response, or returns nil if it is incomplete.
+    public static func formats(inResponse bytes: [UInt8]) -> Formats? {
         var reader = ByteReader(bytes)
         return try? Formats(oldest: reader.u16(), written: reader.u16(), newest: reader.u16())
     }
@@ -59,7 +60,7 @@ public enum FrameError: Error, Equatable, Sendable {
     case badLength(Int)
 }
 
-/// One frame of a stream: a message that is still bytes.
+/// A frame whose message is not decoded yet.
 public struct ReceivedFrame: Equatable, Sendable {
     public var sentAt: Instant
     public var bytes: [UInt8]
@@ -70,22 +71,22 @@ public struct ReceivedFrame: Equatable, Sendable {
     }
 }
 
-/// Cuts a stream that another node dialled into frames, whatever pieces its bytes arrive in.
+/// Reassembles the bytes of an inbound connection into frames.
 public struct FrameReader: Sendable {
-    /// The hello that this node would send: what comes before the sender must be the same.
+    /// This node's own hello, whose magic and cluster key the peer's must match.
     private let ownHello: [UInt8]
     private var buffer: [UInt8] = []
     private var start = 0
-    /// Who dialled; known once the hello has arrived.
+    /// The connecting node, known once its hello has arrived.
     public private(set) var sender: NodeID?
     public private(set) var formats: Formats?
 
-    /// Room that a stream keeps between frames: as much as a busy one needs again and again.
+    /// The buffer capacity that a busy connection keeps between frames.
     public static let keptCapacity = 1 << 20
-    /// What it keeps once frames have been small for a while.
-    public static let restingCapacity = 64 << 10
-    /// The most bytes that lay in the buffer since the last ``rest()``.
-    private var most = 0
+    /// The buffer capacity that suffices once frames have been small for a while.
+    public static let idleCapacity = 64 << 10
+    /// The peak buffer size since the last ``shrinkBuffer()``.
+    private var peakBytes = 0
 
     public init(ownHello: [UInt8]) { self.ownHello = ownHello }
 
@@ -101,13 +102,13 @@ public struct FrameReader: Sendable {
             self.start = 0
         }
         self.buffer.append(contentsOf: bytes)
-        self.most = max(self.most, self.buffer.count)
+        self.peakBytes = max(self.peakBytes, self.buffer.count)
     }
 
-    /// Gives back the room that no frame has needed since the last call.
-    public mutating func rest() {
-        let isSpare = self.most <= Self.restingCapacity && self.capacity > 2 * Self.restingCapacity
-        self.most = 0
+    /// Frees a large buffer that no frame has needed since the last call.
+    public mutating func shrinkBuffer() {
+        let isSpare = self.peakBytes <= Self.idleCapacity && self.capacity > 2 * Self.idleCapacity
+        self.peakBytes = 0
         guard isSpare, self.start == self.buffer.count else { return }
         self.buffer = []
         self.start = 0
@@ -133,7 +134,7 @@ public struct FrameReader: Sendable {
     }
 
     private mutating func readHello() throws(FrameError) -> Bool {
-        let size = FrameFormat.helloSize - FrameFormat.answerSize
+        let size = FrameFormat.helloSize - FrameFormat.responseSize
         guard self.buffer.count - self.start >= FrameFormat.helloSize else { return false }
         guard self.buffer[self.start..<self.start + size - 2] == self.ownHello[..<(size - 2)] else {
             throw .foreign
@@ -142,7 +143,7 @@ public struct FrameReader: Sendable {
         let high = self.buffer[self.start + size - 1]
         self.sender = NodeID(UInt16(low) | UInt16(high) << 8)
         let rest = self.start + size..<self.start + FrameFormat.helloSize
-        self.formats = FrameFormat.formats(inAnswer: Array(self.buffer[rest]))
+        self.formats = FrameFormat.formats(inResponse: Array(self.buffer[rest]))
         self.start = rest.upperBound
         return true
     }

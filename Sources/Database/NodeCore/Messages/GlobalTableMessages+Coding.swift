@@ -2,10 +2,10 @@ import Catalog
 import GlobalReplication
 import Primitives
 
-extension GlobalTableNotice {
+extension GlobalTableSyncRequest {
     func encode(into writer: inout ByteWriter) {
         switch self {
-        case .inquiry(let call, let from, let table):
+        case .checkName(let call, let from, let table):
             writer.u8(1)
             writer.varint(call)
             writer.u16(from.index)
@@ -14,7 +14,7 @@ extension GlobalTableNotice {
             writer.u8(2)
             writer.u16(from.index)
             writer.block(record)
-        case .question(let call, let from, let table, let id):
+        case .confirmReplica(let call, let from, let table, let id):
             writer.u8(3)
             writer.varint(call)
             writer.u16(from.index)
@@ -26,14 +26,14 @@ extension GlobalTableNotice {
     init(decoding reader: inout ByteReader) throws(DecodingError) {
         switch try reader.u8() {
         case 1:
-            self = .inquiry(
+            self = .checkName(
                 call: try reader.varint(),
                 from: NodeID(try reader.u16()),
                 table: try reader.string()
             )
         case 2: self = .state(from: NodeID(try reader.u16()), record: try reader.block())
         case 3:
-            self = .question(
+            self = .confirmReplica(
                 call: try reader.varint(),
                 from: NodeID(try reader.u16()),
                 table: try reader.string(),
@@ -44,10 +44,10 @@ extension GlobalTableNotice {
     }
 }
 
-extension GlobalTableAnswer {
+extension GlobalTableSyncResponse {
     func encode(into writer: inout ByteWriter) {
         switch self {
-        case .inquired(let call, let exists):
+        case .nameChecked(let call, let exists):
             writer.u8(1)
             writer.varint(call)
             writer.bool(exists)
@@ -76,7 +76,7 @@ extension GlobalTableAnswer {
         guard kind == 2 || kind == 3 else {
             let call = try reader.varint()
             switch kind {
-            case 1: self = .inquired(call: call, exists: try reader.bool())
+            case 1: self = .nameChecked(call: call, exists: try reader.bool())
             case 4: self = .present(call: call, record: try reader.optionalBlock())
             default: throw DecodingError(offset: reader.offset)
             }
@@ -86,7 +86,7 @@ extension GlobalTableAnswer {
         let id = try GlobalTableID(decoding: &reader)
         let region = RegionID(try reader.u8())
         if kind == 3 {
-            self = .absent(table: table, id, region, listed: try Stamp(from: &reader))
+            self = .absent(table: table, id, region, listed: try HybridTimestamp(from: &reader))
         } else {
             self = .confirmed(
                 table: table,

@@ -9,11 +9,11 @@ import Throttling
 extension Message {
     public func encode(into writer: inout ByteWriter) {
         switch self {
-        case .greeting(let sentAt, let boot):
+        case .heartbeat(let sentAt, let boot):
             writer.u8(1)
             writer.u64(sentAt.nanoseconds)
             writer.u64(boot)
-        case .greetingAcknowledged(let sentAt):
+        case .heartbeatResponse(let sentAt):
             writer.u8(2)
             writer.u64(sentAt.nanoseconds)
         case .clockReading(let at, let wall):
@@ -29,7 +29,7 @@ extension Message {
         case .join(let boot):
             writer.u8(4)
             writer.u64(boot)
-        case .welcome(let incarnation, let boot):
+        case .joinResponse(let incarnation, let boot):
             writer.u8(5)
             writer.u32(incarnation)
             writer.u64(boot)
@@ -42,29 +42,29 @@ extension Message {
             writer.replica(from)
             writer.varint(stream)
             writer.varint(sequence)
-        case .trace(let mark):
+        case .trace(let context):
             writer.u8(110)
-            mark.encode(into: &writer)
-        case .quorum(let post):
+            context.encode(into: &writer)
+        case .quorum(let envelope):
             writer.u8(70)
-            post.encode(into: &writer)
+            envelope.encode(into: &writer)
         case .survive(let partition, let log):
             writer.u8(71)
             writer.partition(partition)
             writer.u64(log)
-        case .heat(let report):
+        case .partitionLoad(let report):
             writer.u8(40)
             report.encode(into: &writer)
-        case .capacity(let news):
+        case .capacity(let update):
             writer.u8(41)
-            news.encode(into: &writer)
+            update.encode(into: &writer)
         case .lineage(let report):
             writer.u8(30)
             report.encode(into: &writer)
-        case .operation, .operationAnswer, .work, .workDone, .catalogFence, .catalogFenced, .ask:
+        case .operation, .operationResponse, .work, .workDone, .catalogFence, .catalogFenced, .statementRequest:
             self.encodeWork(into: &writer)
         case .partitionReady, .partitionReport, .partitionLost, .partitionEnded, .moveReport,
-            .replicate, .replicated, .globalTable, .globalTableAnswer, .probe, .probeAnswer,
+            .replicate, .replicated, .globalTable, .globalTableResponse, .probe, .probeResponse,
             .probeLoad:
             self.encodeReplication(into: &writer)
         }
@@ -76,10 +76,10 @@ extension Message {
             writer.u8(8)
             writer.varint(call)
             writer.block(request)
-        case .operationAnswer(let call, let answer):
+        case .operationResponse(let call, let response):
             writer.u8(9)
             writer.varint(call)
-            answer.encode(into: &writer)
+            response.encode(into: &writer)
         case .work(let call, let partition, let work):
             writer.u8(10)
             writer.varint(call)
@@ -96,7 +96,7 @@ extension Message {
             writer.u8(13)
             writer.varint(call)
             writer.optional(index) { $0.varint($1) }
-        case .ask(let call, let request):
+        case .statementRequest(let call, let request):
             writer.u8(24)
             writer.varint(call)
             writer.block(request)
@@ -130,20 +130,20 @@ extension Message {
         case .replicate(let batch):
             writer.u8(16)
             batch.encode(into: &writer)
-        case .replicated(let answer):
+        case .replicated(let response):
             writer.u8(17)
-            answer.encode(into: &writer)
+            response.encode(into: &writer)
         case .globalTable(let notice):
             writer.u8(18)
             notice.encode(into: &writer)
-        case .globalTableAnswer(let answer):
+        case .globalTableResponse(let response):
             writer.u8(19)
-            answer.encode(into: &writer)
+            response.encode(into: &writer)
         case .probe(let id, let sentAt):
             writer.u8(20)
             writer.u64(id)
             writer.u64(sentAt.nanoseconds)
-        case .probeAnswer(let id, let sentAt, let arrivedAt):
+        case .probeResponse(let id, let sentAt, let arrivedAt):
             writer.u8(21)
             writer.u64(id)
             writer.u64(sentAt.nanoseconds)
@@ -163,8 +163,8 @@ extension Message {
         var reader = ByteReader(bytes, in: range)
         let kind = try reader.u8()
         switch kind {
-        case 1: self = .greeting(sentAt: try reader.instant(), boot: try reader.u64())
-        case 2: self = .greetingAcknowledged(sentAt: try reader.instant())
+        case 1: self = .heartbeat(sentAt: try reader.instant(), boot: try reader.u64())
+        case 2: self = .heartbeatResponse(sentAt: try reader.instant())
         case 100: self = .clockReading(at: try reader.instant(), wall: try reader.time())
         case 3:
             let group = try reader.partition()
@@ -172,7 +172,7 @@ extension Message {
             let to = try reader.replica()
             self = .raft(group, from: from, to: to, try RaftMessage(decoding: &reader))
         case 4: self = .join(boot: try reader.u64())
-        case 5: self = .welcome(incarnation: try reader.u32(), boot: try reader.u64())
+        case 5: self = .joinResponse(incarnation: try reader.u32(), boot: try reader.u64())
         case 6: self = .snapshotChunk(try SnapshotChunk(decoding: &reader))
         case 7:
             self = .snapshotReceived(
@@ -181,11 +181,11 @@ extension Message {
                 stream: try reader.varint(),
                 sequence: try reader.varint()
             )
-        case 110: self = .trace(try TraceMark(decoding: &reader))
-        case 70: self = .quorum(try QuorumPost(decoding: &reader))
+        case 110: self = .trace(try PeerTraceContext(decoding: &reader))
+        case 70: self = .quorum(try QuorumEnvelope(decoding: &reader))
         case 71: self = .survive(try reader.partition(), log: try reader.u64())
-        case 40: self = .heat(try HeatReport(decoding: &reader))
-        case 41: self = .capacity(try CapacityNews(decoding: &reader))
+        case 40: self = .partitionLoad(try PartitionLoadReport(decoding: &reader))
+        case 41: self = .capacity(try CapacityUpdate(decoding: &reader))
         case 30: self = .lineage(try LineageReport(from: &reader))
         case 8...13, 24: try self.init(decodingWork: kind, &reader)
         case 14...23, 25, 60: try self.init(decodingReplication: kind, &reader)
@@ -198,13 +198,13 @@ extension Message {
         let call = try reader.varint()
         switch kind {
         case 8: self = .operation(call: call, request: try reader.block())
-        case 9: self = .operationAnswer(call: call, try OperationAnswer(decoding: &reader))
+        case 9: self = .operationResponse(call: call, try ForwardedResponse(decoding: &reader))
         case 10:
             let partition = try reader.partition()
             self = .work(call: call, partition, try PartitionWork(decoding: &reader))
         case 11: self = .workDone(call: call, try WorkResult(decoding: &reader))
         case 12: self = .catalogFence(call: call)
-        case 24: self = .ask(call: call, request: try reader.block())
+        case 24: self = .statementRequest(call: call, request: try reader.block())
         default: self = .catalogFenced(call: call, index: try reader.optionalVarint())
         }
     }
@@ -218,9 +218,9 @@ extension Message {
             let table = TableID(try reader.varint())
             self = .partitionReport(table, try PartitionReport(decoding: &reader))
         case 16: self = .replicate(try ReplicationBatch(decoding: &reader))
-        case 17: self = .replicated(try ReplicationAnswer(decoding: &reader))
-        case 18: self = .globalTable(try GlobalTableNotice(decoding: &reader))
-        case 19: self = .globalTableAnswer(try GlobalTableAnswer(decoding: &reader))
+        case 17: self = .replicated(try ReplicationResponse(decoding: &reader))
+        case 18: self = .globalTable(try GlobalTableSyncRequest(decoding: &reader))
+        case 19: self = .globalTableResponse(try GlobalTableSyncResponse(decoding: &reader))
         case 23: self = .partitionLost(TableID(try reader.varint()), try reader.partition())
         case 60:
             let partition = try reader.partition()
@@ -228,7 +228,7 @@ extension Message {
         case 25: self = .partitionEnded(try reader.partition())
         case 20: self = .probe(id: try reader.u64(), sentAt: try reader.instant())
         case 21:
-            self = .probeAnswer(
+            self = .probeResponse(
                 id: try reader.u64(),
                 sentAt: try reader.instant(),
                 arrivedAt: try reader.instant()

@@ -7,86 +7,85 @@ public import Raft
 public import RaftGroups
 public import Throttling
 
-/// What nodes say to each other; one case a frame.
+/// A message between nodes, sent as one frame.
 ///
-/// Within a region: greetings, Raft, snapshots, forwarded work and the catalog. Between regions:
-/// replication, global table specifications and probes.
+/// Within a region, nodes exchange heartbeats, Raft messages, snapshots, forwarded work and catalog
+/// reports. Between regions, they exchange replication batches, global table definitions and
+/// probes.
 ///
 /// A payload of more than two words is `indirect`, so that a message is passed in registers and
 /// copied with at most one retain.
 public enum Message: Sendable {
-    // Liveness, within a region.
-    /// `boot` differs for each start of the sender's process; zero from one that nobody hears.
-    case greeting(sentAt: Instant, boot: UInt64)
-    case greetingAcknowledged(sentAt: Instant)
-    /// What the sender's wall clock showed at an instant; from format 11 on, nothing to the core.
+    // Liveness within a region. `boot` identifies the sender's process, and is zero while the
+    // sender is isolated.
+    case heartbeat(sentAt: Instant, boot: UInt64)
+    case heartbeatResponse(sentAt: Instant)
+    /// A reading of the sender's wall clock, used only by hosts (format 11 and later).
     case clockReading(at: Instant, wall: WallTime)
 
     /// One Raft message of one group, from one incarnation to another.
     indirect case raft(PartitionID, from: ReplicaID, to: ReplicaID, RaftMessage)
 
-    // A node that lost its disk asks for a new incarnation; `boot` differs for each start of its
-    // process.
+    // A node that lost its disk requests a new incarnation; `boot` identifies its process.
     case join(boot: UInt64)
-    /// Answers the process that asked, and no later one.
-    case welcome(incarnation: UInt32, boot: UInt64)
+    /// Grants an incarnation, valid only for the process that requested it.
+    case joinResponse(incarnation: UInt32, boot: UInt64)
 
     indirect case snapshotChunk(SnapshotChunk)
     indirect case snapshotReceived(PartitionID, from: ReplicaID, stream: UInt64, sequence: UInt64)
 
-    /// A client's operation for a partition led elsewhere: the request bytes as the host keeps
-    /// them.
+    /// A client's encoded operation, forwarded to the leader of its partition.
     case operation(call: UInt64, request: [UInt8])
-    indirect case operationAnswer(call: UInt64, OperationAnswer)
-    /// An operation that a statement of the sender needs, as ``Operation/encoded()`` has it.
-    case ask(call: UInt64, request: [UInt8])
+    indirect case operationResponse(call: UInt64, ForwardedResponse)
+    /// An operation of a PartiQL statement, encoded by ``Operation/encoded()``.
+    case statementRequest(call: UInt64, request: [UInt8])
 
     // Parts of operations that span partitions.
     indirect case work(call: UInt64, PartitionID, PartitionWork)
     indirect case workDone(call: UInt64, WorkResult)
 
-    /// Asks the catalog's leader how far the catalog's log is committed.
+    /// Requests the catalog's commit index from its leader.
     case catalogFence(call: UInt64)
     indirect case catalogFenced(call: UInt64, index: UInt64?)
 
-    /// A partition of a table that is being made has a leader that serves.
+    /// A partition of a new table has a serving leader.
     case partitionReady(TableID, PartitionID)
     indirect case partitionReport(TableID, PartitionReport)
-    /// As far as the sender knows a partition can never have a leader again.
+    /// The sender believes that a partition can never elect a leader again.
     case partitionLost(TableID, PartitionID)
-    /// To a partition's leader: the sender's catalog says that its table or index is gone.
+    /// Notifies a partition leader that the sender's catalog has deleted its table or index.
     case partitionEnded(PartitionID)
-    /// A group's leader works on the move of that command, or has committed its target.
+    /// A group's leader is executing the move that command `since` started, or has finished it.
     indirect case moveReport(PartitionID, since: UInt64, isDone: Bool)
-    /// To the catalog's leader: how far a partition is that is split or merged, or was.
+    /// Reports the progress of a split or merge to the catalog leader.
     indirect case lineage(LineageReport)
-    /// To the catalog's leader, which decides by it what is split and merged.
-    indirect case heat(HeatReport)
-    /// Between the catalog's leader and the others; format 13, and only while capacity is on.
-    indirect case capacity(CapacityNews)
+    /// Reports load to the catalog leader, which decides on splits and merges.
+    indirect case partitionLoad(PartitionLoadReport)
+    /// Synchronizes token buckets with the catalog leader while throttling is on (format 13).
+    indirect case capacity(CapacityUpdate)
 
     indirect case replicate(ReplicationBatch)
-    indirect case replicated(ReplicationAnswer)
+    indirect case replicated(ReplicationResponse)
 
-    /// From format 15 on, and only of strong tables.
-    indirect case quorum(QuorumPost)
-    /// To the leader of a strong table's first partition: this region asks to keep the table.
+    /// A message of an MRSC table's shared log (format 15 and later).
+    indirect case quorum(QuorumEnvelope)
+    /// Requests that the leader of an MRSC table's first partition propose this region as survivor.
     case survive(PartitionID, log: UInt64)
-    indirect case globalTable(GlobalTableNotice)
-    indirect case globalTableAnswer(GlobalTableAnswer)
+    indirect case globalTable(GlobalTableSyncRequest)
+    indirect case globalTableResponse(GlobalTableSyncResponse)
 
-    /// From format 13 on, and only where requests are traced; nothing to the core.
-    indirect case trace(TraceMark)
+    /// The context of a traced request, used only by hosts (format 13 and later).
+    indirect case trace(PeerTraceContext)
 
     // Measurements of links.
     case probe(id: UInt64, sentAt: Instant)
-    indirect case probeAnswer(id: UInt64, sentAt: Instant, arrivedAt: Instant)
-    /// Part of a burst that loads a link; counted by the receiving host, nothing to the core.
+    indirect case probeResponse(id: UInt64, sentAt: Instant, arrivedAt: Instant)
+    /// Part of a burst that loads a link; the receiving host counts it and the core ignores it.
     indirect case probeLoad(id: UInt64, sentAt: Instant, padding: [UInt8])
 }
 
 extension Message {
-    /// The first format that has its kind; nil where all have.
+    /// The first format that supports this message, or nil if all do.
     public var firstFormat: UInt16? {
         switch self {
         case .clockReading: Formats.clocks
@@ -97,10 +96,10 @@ extension Message {
         }
     }
 
-    /// As a node before format 14 can read it: not told when transactions were committed.
+    /// The message without transaction commit times, for nodes before format 14.
     ///
-    /// Nil for what never tells that.
-    public var undated: Message? {
+    /// It is nil for messages that never carry them.
+    public var withoutCommitTimes: Message? {
         func undated(_ decided: [DecidedTransaction]) -> [DecidedTransaction] {
             decided.map {
                 DecidedTransaction($0.id, isCommitted: $0.isCommitted, writes: $0.writes)
@@ -109,55 +108,56 @@ extension Message {
         return switch self {
         case .work(let call, let partition, .transaction(.commit(let id, let writes, let note, _))):
             .work(call: call, partition, .transaction(.commit(id, writes: writes, note)))
-        case .work(let call, let partition, .transaction(.carryOut(let decided))):
-            .work(call: call, partition, .transaction(.carryOut(undated(decided))))
-        case .workDone(let call, .transaction(.committed(let stamps, _))):
-            .workDone(call: call, .transaction(.committed(stamps)))
-        case .workDone(let call, .transaction(.settled(let decided))):
-            .workDone(call: call, .transaction(.settled(undated(decided))))
+        case .work(let call, let partition, .transaction(.applyDecisions(let decided))):
+            .work(call: call, partition, .transaction(.applyDecisions(undated(decided))))
+        case .workDone(let call, .transaction(.committed(let timestamps, _))):
+            .workDone(call: call, .transaction(.committed(timestamps)))
+        case .workDone(let call, .transaction(.resolved(let decided))):
+            .workDone(call: call, .transaction(.resolved(undated(decided))))
         default: nil
         }
     }
 
-    /// Says, instead of items that `node` read, that it did not: it names itself, so whoever asked
-    /// does so again, and there.
+    /// Replaces a read response with a redirect to `node` itself, so that the requester retries
+    /// there.
     public func withoutItems(of node: NodeID) -> Message {
         switch self {
         case .workDone(let call, .items), .workDone(let call, .page):
             .workDone(call: call, .notLeader(hint: node))
-        case .operationAnswer(let call, .told(.getItem)), .operationAnswer(let call, .told(.page)):
-            .operationAnswer(call: call, .notLeader(hint: node))
+        case .operationResponse(let call, .success(.getItem)), .operationResponse(let call, .success(.page)):
+            .operationResponse(call: call, .notLeader(hint: node))
         default: self
         }
     }
 }
 
-/// The outcome of an operation that another node carried out.
-public enum OperationAnswer: Equatable, Sendable {
-    /// The HTTP status and body that the client gets, and header lines that it asked for.
-    case answered(status: UInt16, fields: [UInt8], body: [UInt8])
-    /// That node does not lead the partition; `leader` may know better.
+/// The outcome of an operation that another node executed.
+public enum ForwardedResponse: Equatable, Sendable {
+    /// The HTTP status, requested header lines and body for the client.
+    case http(status: UInt16, fields: [UInt8], body: [UInt8])
+    /// The node does not lead the partition; `hint` names the probable leader.
     case notLeader(hint: NodeID?)
-    /// To whoever asked for a statement.
-    case told(OperationResponse)
-    case refused(ServiceError)
+    /// The structured response to an operation of a PartiQL statement.
+    case success(OperationResponse)
+    case failure(ServiceError)
 }
 
-/// A piece of a batch or scan that one partition carries out.
+/// The part of a multi-partition operation that one partition executes.
 public enum PartitionWork: Equatable, Sendable {
     /// Reads items by storage key.
     case read(keys: [[UInt8]], isConsistent: Bool)
-    /// Puts and deletes without conditions; an empty image deletes. What they take is told when it
-    /// is counted.
+    /// Unconditional puts and deletes; a nil image deletes.
+    ///
+    /// With `isCounted`, the result lists their costs.
     case write(table: TableID, [RecordWrite], isCounted: Bool)
     /// One page of a scan over a range of keys.
     case page(ScanRange, isConsistent: Bool)
     /// Changes for a partition of a global index.
     case index(IndexBatch)
-    /// Records of a parent for its heir.
-    case bequest(Bequest)
+    /// Records that a parent partition transfers to its child.
+    case transferBatch(TransferBatch)
     case transaction(TransactionWork)
-    /// Names the shards of the partition's streams.
+    /// Lists the shards of the partition's streams.
     case shards
 }
 
@@ -172,11 +172,11 @@ public struct RecordWrite: Equatable, Sendable {
     }
 }
 
-/// What one write of a batch took, and what it made of its item collection.
+/// The capacity that one write of a batch consumed, and the new size of its item collection.
 public struct WriteCost: Equatable, Sendable {
     /// Write units of the table.
     public var units: Int
-    /// Of each index whose entry changed.
+    /// The units of each index whose entry changed.
     public var indexes: [IndexUnits]
     /// Bytes of the collection; only in tables with local indexes.
     public var collection: UInt64?
@@ -192,13 +192,13 @@ public struct WriteCost: Equatable, Sendable {
 public struct ScanRange: Equatable, Sendable {
     public var keys: KeyRange
     public var isBackward = false
-    /// Storage key after which to go on.
+    /// The storage key after which the scan resumes.
     public var after: [UInt8]?
     public var itemsMax: Int
     public var bytesMax: Int
     /// The number of a local index, or zero.
     public var local: UInt8
-    /// Answer with the items that a local index's entries belong to.
+    /// Whether to return the full items instead of a local index's entries.
     public var fetchesItems: Bool
 
     public init(
@@ -219,49 +219,52 @@ public struct ScanRange: Equatable, Sendable {
 }
 
 public enum WorkResult: Equatable, Sendable {
-    /// Packed items in the order of the keys, nil where there is none; fewer when they are too
-    /// many bytes for one answer.
+    /// Packed items in request order, with nil for missing ones.
+    ///
+    /// The list is truncated if the items exceed the response size limit.
     case items([[UInt8]?])
     /// Items of a page with the storage key after which more may follow.
     case page(items: [[UInt8]], next: [UInt8]?, bytes: Int)
-    /// The first so many writes are applied, the others in no log. What each took, if that was to
-    /// be counted.
+    /// The first `count` writes were applied, and the rest were never proposed.
+    ///
+    /// The costs are present if they were requested.
     case written(count: Int, [WriteCost])
     /// Nothing was read or proposed.
     case notLeader(hint: NodeID?)
     case transaction(TransactionResult)
     case shards([StreamShard])
-    /// The items of a partition key would be more bytes than the table allows.
+    /// An item collection would exceed its size limit.
     case collectionTooLarge
-    /// There is no capacity for it, and it has no effect.
+    /// The work was throttled and had no effect.
     case throttled(Throttle)
-    /// It cannot be done here, and has no effect.
+    /// The work failed on this node and had no effect.
     case failed
-    /// It is in a log, or may be, and nobody here can tell whether it will be applied.
+    /// The work may be in a log and may still be applied.
     case unknown
 }
 
-/// Changes of one partition for those of another region that have its keys.
+/// Changes that one partition sends to the partitions with the same keys in another region.
 public struct ReplicationBatch: Equatable, Sendable {
     public var table: String
     public var id: GlobalTableID
-    /// The change that added the destination to the table: a region that left and came back takes
-    /// nothing that was sent to it before.
-    public var joined: Stamp
+    /// The timestamp at which the destination joined the table.
+    ///
+    /// A region that left and rejoined ignores batches for its earlier membership.
+    public var joined: HybridTimestamp
     public var sourceNode: NodeID
-    /// The keys of which it has the changes: all of the source, until it is shared out.
+    /// The keys covered: the source's whole range, until the destination splits the batch.
     public var keys: KeyRange
-    /// Echoed by the answer to a backfill chunk, so that the sender can tell chunks apart.
+    /// Identifies a backfill chunk; the response echoes it.
     public var chunk: UInt64
     /// An encoded ``ChangeBatch``.
     public var batch: [UInt8]
-    /// Already handed on once inside the destination region.
+    /// Whether the batch was already forwarded within the destination region.
     public var isRelayed: Bool
 
     public init(
         table: String,
         id: GlobalTableID,
-        joined: Stamp,
+        joined: HybridTimestamp,
         sourceNode: NodeID,
         keys: KeyRange,
         chunk: UInt64,
@@ -279,24 +282,24 @@ public struct ReplicationBatch: Equatable, Sendable {
     }
 }
 
-public struct ReplicationAnswer: Equatable, Sendable {
+public struct ReplicationResponse: Equatable, Sendable {
     public var epoch: PartitionID
     public var destination: RegionID
-    /// The same as in the batch that is answered.
-    public var joined: Stamp
-    /// The source's keys that the answering partition has.
+    /// Echoes the batch's `joined`.
+    public var joined: HybridTimestamp
+    /// The part of the source's keys that the responding partition owns.
     public var keys: KeyRange
     /// The node that leads the partition there: the next batch goes straight to it.
     public var leader: NodeID
-    public var outcome: ShipmentOutcome
+    public var outcome: ReplicationOutcome
 
     public init(
         epoch: PartitionID,
         destination: RegionID,
-        joined: Stamp,
+        joined: HybridTimestamp,
         keys: KeyRange,
         leader: NodeID,
-        outcome: ShipmentOutcome
+        outcome: ReplicationOutcome
     ) {
         self.epoch = epoch
         self.destination = destination
@@ -307,22 +310,22 @@ public struct ReplicationAnswer: Equatable, Sendable {
     }
 }
 
-/// What one region's catalog tells another about a global table.
-public enum GlobalTableNotice: Sendable, Equatable {
-    /// Is the name free in the receiving region?
-    case inquiry(call: UInt64, from: NodeID, table: String)
+/// A message about a global table from one region's catalog to another's.
+public enum GlobalTableSyncRequest: Sendable, Equatable {
+    /// Checks whether the table name is unused in the receiving region.
+    case checkName(call: UInt64, from: NodeID, table: String)
     /// The table as the sender's region has it; an encoded ``TableRecord``.
     case state(from: NodeID, record: [UInt8])
-    /// The sender's region was told that it is a new replica: is that still so?
-    case question(call: UInt64, from: NodeID, table: String, GlobalTableID)
+    /// Checks whether the sender's region should still create its new replica.
+    case confirmReplica(call: UInt64, from: NodeID, table: String, GlobalTableID)
 }
 
-public enum GlobalTableAnswer: Sendable, Equatable {
-    case inquired(call: UInt64, exists: Bool)
-    /// The region has this version of the table, and that is the digest of it.
+public enum GlobalTableSyncResponse: Sendable, Equatable {
+    case nameChecked(call: UInt64, exists: Bool)
+    /// The region has this version of the table, with this digest.
     case confirmed(table: String, GlobalTableID, RegionID, VersionVector, digest: UInt64)
-    /// The region has no replica, as one is listed since the change `listed`.
-    case absent(table: String, GlobalTableID, RegionID, listed: Stamp)
-    /// The table as it is now, an encoded ``TableRecord``; nil when there is none any more.
+    /// The region does not have the replica that was listed at timestamp `listed`.
+    case absent(table: String, GlobalTableID, RegionID, listed: HybridTimestamp)
+    /// The current table as an encoded ``TableRecord``, or nil if it no longer exists.
     case present(call: UInt64, record: [UInt8]?)
 }

@@ -18,7 +18,7 @@ extension SnapshotChunk {
         writer.varint(self.stream)
         writer.varint(self.sequence)
         writer.bool(self.isLast)
-        writer.optional(self.beginning) { writer, beginning in
+        writer.optional(self.header) { writer, beginning in
             writer.varint(beginning.applied.value)
             writer.varint(beginning.membersIndex.value)
             beginning.members.encode(into: &writer)
@@ -52,7 +52,7 @@ extension SnapshotChunk {
             let applied = LogIndex(try reader.varint())
             let membersIndex = LogIndex(try reader.varint())
             let members = try Configuration(decoding: &reader)
-            self.beginning = SnapshotBeginning(
+            self.header = RaftSnapshotHeader(
                 applied: applied,
                 members: members,
                 membersIndex: membersIndex
@@ -95,9 +95,9 @@ extension PartitionWork {
             writer.u8(5)
             work.encode(into: &writer)
         case .shards: writer.u8(6)
-        case .bequest(let bequest):
+        case .transferBatch(let transferBatch):
             writer.u8(7)
-            bequest.encode(into: &writer)
+            transferBatch.encode(into: &writer)
         }
     }
 
@@ -122,7 +122,7 @@ extension PartitionWork {
         case 4: self = .index(try IndexBatch(from: &reader))
         case 5: self = .transaction(try TransactionWork(decoding: &reader))
         case 6: self = .shards
-        case 7: self = .bequest(try Bequest(from: &reader))
+        case 7: self = .transferBatch(try TransferBatch(from: &reader))
         default: throw DecodingError(offset: reader.offset)
         }
     }
@@ -227,8 +227,8 @@ extension Throttle {
 
     init(decoding reader: inout ByteReader) throws(DecodingError) {
         self.init(
-            try reader.choice(),
-            try reader.choice(),
+            try reader.enumCase(),
+            try reader.enumCase(),
             isOnDemand: try reader.bool(),
             isIndex: try reader.bool(),
             resource: try reader.string()
@@ -277,10 +277,10 @@ extension PartitionReport {
 
     init(decoding reader: inout ByteReader) throws(DecodingError) {
         self.init(
-            try reader.choice(),
+            try reader.enumCase(),
             try reader.partition(),
             to: RegionID(try reader.u8()),
-            since: try Stamp(from: &reader)
+            since: try HybridTimestamp(from: &reader)
         )
     }
 }
@@ -301,7 +301,7 @@ extension ReplicationBatch {
         self.init(
             table: try reader.string(),
             id: try GlobalTableID(decoding: &reader),
-            joined: try Stamp(from: &reader),
+            joined: try HybridTimestamp(from: &reader),
             sourceNode: NodeID(try reader.u16()),
             keys: try KeyRange(from: &reader),
             chunk: try reader.varint(),
@@ -311,7 +311,7 @@ extension ReplicationBatch {
     }
 }
 
-extension ReplicationAnswer {
+extension ReplicationResponse {
     func encode(into writer: inout ByteWriter) {
         writer.partition(self.epoch)
         writer.u8(self.destination.rank)
@@ -329,10 +329,10 @@ extension ReplicationAnswer {
             writer.u8(3)
             writer.varint(have)
             writer.u64(sentAt.nanoseconds)
-        case .untaken: writer.u8(4)
-        case .made(let question, let partition, let changes):
+        case .notAccepted: writer.u8(4)
+        case .changeCount(let query, let partition, let changes):
             writer.u8(5)
-            writer.varint(question)
+            writer.varint(query)
             writer.partition(partition)
             writer.varint(changes)
         }
@@ -341,17 +341,17 @@ extension ReplicationAnswer {
     init(decoding reader: inout ByteReader) throws(DecodingError) {
         self.epoch = try reader.partition()
         self.destination = RegionID(try reader.u8())
-        self.joined = try Stamp(from: &reader)
+        self.joined = try HybridTimestamp(from: &reader)
         self.keys = try KeyRange(from: &reader)
         self.leader = NodeID(try reader.u16())
         switch try reader.u8() {
         case 1: self.outcome = .applied(upTo: try reader.varint())
         case 2: self.outcome = .appliedChunk(try reader.varint())
         case 3: self.outcome = .gap(have: try reader.varint(), sentAt: try reader.instant())
-        case 4: self.outcome = .untaken
+        case 4: self.outcome = .notAccepted
         case 5:
-            self.outcome = .made(
-                question: try reader.varint(),
+            self.outcome = .changeCount(
+                query: try reader.varint(),
                 by: try reader.partition(),
                 changes: try reader.varint()
             )

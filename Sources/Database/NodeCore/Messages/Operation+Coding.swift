@@ -2,59 +2,58 @@ import DataModel
 public import DynamoAPI
 public import Primitives
 
-/// Operations on the items of one partition, as one node hands them to another: read and checked
-/// once, by the node that was asked.
+/// The binary encoding of forwarded single-partition operations, which only the first node parses.
 ///
-/// Operations on tables and streams go as their clients sent them (``HandedOver``), and so does
-/// what has parameters that expressions replaced. The first byte tells: a request's own bytes begin
+/// Table and stream operations, and requests with legacy (pre-expression) parameters, are forwarded
+/// as the client sent them. The first byte distinguishes the two forms: a verbatim request starts
 /// with a letter.
 extension Operation {
-    private static let writeMark: UInt8 = 1
-    private static let getMark: UInt8 = 2
-    private static let queryMark: UInt8 = 3
+    private static let writeTag: UInt8 = 1
+    private static let getTag: UInt8 = 2
+    private static let queryTag: UInt8 = 3
 
-    /// Whether other nodes are given it as its client sent it.
-    public var goesAsSent: Bool {
+    /// Whether the operation is forwarded as the client sent it.
+    public var isForwardedVerbatim: Bool {
         switch self {
         case .write(let write): !write.isEncodable
         case .getItem(let request): request.attributesToGet != nil
         case .query(let request): !request.isEncodable
         case .table, .stream, .load: true
-        // The node that was asked gives out parts of these.
+        // The receiving node coordinates these and sends out only their parts.
         case .scan, .batchGetItem, .batchWriteItem, .transactGetItems, .transactWriteItems,
-            .statement, .answered, .searchVectors:
+            .statement, .immediate, .searchVectors:
             false
         }
     }
 
-    /// Nil for what goes as it was sent, and for what no other node is given whole.
+    /// Encodes the operation, or returns nil if it is forwarded verbatim or never forwarded.
     public func encoded() -> [UInt8]? {
-        guard !self.goesAsSent else { return nil }
+        guard !self.isForwardedVerbatim else { return nil }
         var writer = ByteWriter(reserving: 1_024)
         switch self {
         case .write(let write):
-            writer.u8(Self.writeMark)
+            writer.u8(Self.writeTag)
             write.encode(into: &writer)
         case .getItem(let request):
-            writer.u8(Self.getMark)
+            writer.u8(Self.getTag)
             request.encode(into: &writer)
         case .query(let request):
-            writer.u8(Self.queryMark)
+            writer.u8(Self.queryTag)
             request.encode(into: &writer)
         default: return nil
         }
         return writer.bytes
     }
 
-    /// Nil for a request as its client sent it.
+    /// Decodes an operation, or returns nil for a verbatim client request.
     public init?(decoding bytes: [UInt8]) throws(DecodingError) {
-        guard let kind = bytes.first, kind <= Self.queryMark else { return nil }
+        guard let kind = bytes.first, kind <= Self.queryTag else { return nil }
         var reader = ByteReader(bytes)
         _ = try reader.u8()
         switch kind {
-        case Self.writeMark: self = .write(try ItemWrite(decoding: &reader))
-        case Self.getMark: self = .getItem(try GetItemRequest(decoding: &reader))
-        case Self.queryMark: self = .query(try QueryRequest(decoding: &reader))
+        case Self.writeTag: self = .write(try ItemWrite(decoding: &reader))
+        case Self.getTag: self = .getItem(try GetItemRequest(decoding: &reader))
+        case Self.queryTag: self = .query(try QueryRequest(decoding: &reader))
         default: return nil
         }
         guard reader.isAtEnd else { throw DecodingError(offset: reader.offset) }
@@ -70,7 +69,7 @@ extension GetItemRequest {
         self.bindings.encode(into: &writer)
         writer.u8(self.returnConsumedCapacity.rawValue)
         writer.bool(self.isStatement)
-        writer.bool(self.tellsVersions)
+        writer.bool(self.reportsVersions)
     }
 
     fileprivate init(decoding reader: inout ByteReader) throws(DecodingError) {
@@ -78,9 +77,9 @@ extension GetItemRequest {
         self.consistentRead = try reader.bool()
         self.projection = try reader.optionalBlock()
         self.bindings = try ExpressionBindings(decoding: &reader)
-        self.returnConsumedCapacity = try reader.choice()
+        self.returnConsumedCapacity = try reader.enumCase()
         self.isStatement = try reader.bool()
-        self.tellsVersions = try reader.bool()
+        self.reportsVersions = try reader.bool()
     }
 }
 
@@ -112,19 +111,19 @@ extension QueryRequest {
         self.filter = try reader.optionalBlock()
         self.projection = try reader.optionalBlock()
         self.bindings = try ExpressionBindings(decoding: &reader)
-        self.select = try reader.bool() ? try reader.choice() : nil
+        self.select = try reader.bool() ? try reader.enumCase() : nil
         self.limit = try reader.bool() ? Int(clamping: try reader.varint()) : nil
         self.scansForward = try reader.bool()
         self.exclusiveStartKey = try reader.optionalItem()
         self.consistentRead = try reader.bool()
-        self.returnConsumedCapacity = try reader.choice()
+        self.returnConsumedCapacity = try reader.enumCase()
     }
 }
 
-extension OperationAnswer {
+extension ForwardedResponse {
     func encode(into writer: inout ByteWriter) {
         switch self {
-        case .answered(let status, let fields, let body):
+        case .http(let status, let fields, let body):
             writer.u8(1)
             writer.u16(status)
             writer.block(fields)
@@ -132,10 +131,10 @@ extension OperationAnswer {
         case .notLeader(let hint):
             writer.u8(2)
             writer.optional(hint) { $0.u16($1.index) }
-        case .told(let response):
+        case .success(let response):
             writer.u8(3)
             response.encode(into: &writer)
-        case .refused(let error):
+        case .failure(let error):
             if let throttle = error.throttling {
                 writer.u8(5)
                 return throttle.encode(into: &writer)
@@ -148,26 +147,26 @@ extension OperationAnswer {
     init(decoding reader: inout ByteReader) throws(DecodingError) {
         switch try reader.u8() {
         case 1:
-            self = .answered(
+            self = .http(
                 status: try reader.u16(),
                 fields: try reader.block(),
                 body: try reader.block()
             )
         case 2: self = .notLeader(hint: try reader.optionalNode())
-        case 3: self = .told(try OperationResponse(decoding: &reader))
-        case 4: self = .refused(try ServiceError(decoding: &reader))
-        case 5: self = .refused(ServiceError(try Throttle(decoding: &reader)))
+        case 3: self = .success(try OperationResponse(decoding: &reader))
+        case 4: self = .failure(try ServiceError(decoding: &reader))
+        case 5: self = .failure(ServiceError(try Throttle(decoding: &reader)))
         default: throw DecodingError(offset: reader.offset)
         }
     }
 }
 
-/// Writes as nodes hand them to each other.
+/// The encoding of forwarded writes.
 extension ItemWrite {
-    /// Whether the parameters that expressions replaced are absent; they have no form here.
-    var isEncodable: Bool { self.terms.expected == nil && self.attributeUpdates.isEmpty }
+    /// Whether the write is free of legacy parameters, which this encoding does not support.
+    var isEncodable: Bool { self.options.expected == nil && self.attributeUpdates.isEmpty }
 
-    /// Also what a token's fingerprint is taken of.
+    /// Encodes the write; the fingerprint of an idempotency token also hashes these bytes.
     func encode(into writer: inout ByteWriter) {
         writer.string(self.table)
         switch self.action {
@@ -185,7 +184,7 @@ extension ItemWrite {
             writer.u8(4)
             writer.block(key.bytes)
         }
-        self.terms.encode(into: &writer)
+        self.options.encode(into: &writer)
     }
 
     init(decoding reader: inout ByteReader) throws(DecodingError) {
@@ -199,14 +198,14 @@ extension ItemWrite {
         case 4: self.init(table: table, action: .check(key: item))
         default: throw DecodingError(offset: reader.offset)
         }
-        self.terms = try WriteTerms(decoding: &reader)
+        self.options = try ItemWriteOptions(decoding: &reader)
     }
 }
 
-extension WriteTerms {
+extension ItemWriteOptions {
     private static let returnsItem: UInt8 = 1
     private static let returnsSize: UInt8 = 2
-    private static let tellsNote: UInt8 = 4
+    private static let returnsVersions: UInt8 = 4
     private static let namesTable: UInt8 = 8
 
     fileprivate func encode(into writer: inout ByteWriter) {
@@ -217,7 +216,7 @@ extension WriteTerms {
         var options: UInt8 = 0
         if self.returnsItemOnConditionFailure { options |= Self.returnsItem }
         if self.returnsCollectionSize { options |= Self.returnsSize }
-        if self.tellsVersions { options |= Self.tellsNote }
+        if self.reportsVersions { options |= Self.returnsVersions }
         if self.table != nil { options |= Self.namesTable }
         writer.u8(options)
         if let table { writer.u64(table.number) }
@@ -227,20 +226,20 @@ extension WriteTerms {
         self.init()
         self.condition = try reader.optionalBlock()
         self.bindings = try ExpressionBindings(decoding: &reader)
-        self.returnValues = try reader.choice()
-        self.returnConsumedCapacity = try reader.choice()
+        self.returnValues = try reader.enumCase()
+        self.returnConsumedCapacity = try reader.enumCase()
         let options = try reader.u8()
         self.returnsItemOnConditionFailure = options & Self.returnsItem != 0
         self.returnsCollectionSize = options & Self.returnsSize != 0
-        self.tellsVersions = options & Self.tellsNote != 0
+        self.reportsVersions = options & Self.returnsVersions != 0
         if options & Self.namesTable != 0 { self.table = TableID(try reader.u64()) }
     }
 }
 
 extension ExpressionBindings {
     func encode(into writer: inout ByteWriter) {
-        writer.bool(self.isOfStatement)
-        // In one order, whatever that of the request was.
+        writer.bool(self.isFromStatement)
+        // Sort, so that the encoding does not depend on the order in the request.
         let names = self.names?.sorted { ByteOrder.isLess($0.placeholder, $1.placeholder) }
         writer.optional(names) { writer, names in
             writer.varint(UInt64(names.count))
@@ -258,7 +257,7 @@ extension ExpressionBindings {
 
     init(decoding reader: inout ByteReader) throws(DecodingError) {
         self.init()
-        self.isOfStatement = try reader.bool()
+        self.isFromStatement = try reader.bool()
         if try reader.bool() {
             var names: [NameBinding] = []
             for _ in 0..<(try reader.count()) {

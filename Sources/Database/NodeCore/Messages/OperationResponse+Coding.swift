@@ -2,27 +2,27 @@ import DataModel
 import DynamoAPI
 import Primitives
 
-/// Answers as nodes tell them to each other, where one puts several together.
-extension OperationAnswer {
-    init(_ answer: Answer) {
-        switch answer {
-        case .success(let response, _): self = .told(response)
-        case .failure(let error): self = .refused(error)
+/// Converts an outcome for a node that combines several responses.
+extension ForwardedResponse {
+    init(_ reply: OperationOutcome) {
+        switch reply {
+        case .success(let response, _): self = .success(response)
+        case .failure(let error): self = .failure(error)
         case .notLeader(let hint): self = .notLeader(hint: hint)
         case .relayed(let status, let fields, let body):
-            self = .answered(status: status, fields: fields, body: body)
+            self = .http(status: status, fields: fields, body: body)
         }
     }
 }
 
 extension Operation {
-    /// A client's own, which no statement comes to.
+    /// Whether this GetItem stands for a client's statement; running statements never issue one.
     var isStatement: Bool {
         if case .getItem(let request) = self { request.isStatement } else { false }
     }
 }
 
-/// Of the requests that another node can be asked for; statements need no others.
+/// The encoding of the responses that PartiQL statements need from other nodes.
 extension OperationResponse {
     func encode(into writer: inout ByteWriter) {
         switch self {
@@ -65,7 +65,7 @@ extension OperationResponse {
         case 3:
             var items: [Item] = []
             for _ in 0..<(try reader.count()) { items.append(try reader.item()) }
-            let (scannedCount, scannedBytes) = (try reader.amount(), try reader.amount())
+            let (scannedCount, scannedBytes) = (try reader.boundedInt(), try reader.boundedInt())
             var page = PageResponse(
                 items: items,
                 count: items.count,
@@ -81,7 +81,7 @@ extension OperationResponse {
 }
 
 extension ServiceError {
-    /// Without what only transactions and histories have.
+    /// Encodes the error without the fields that only transactions and histories use.
     func encode(into writer: inout ByteWriter) {
         writer.u8(self.kind.rawValue)
         writer.string(self.message)
@@ -89,12 +89,12 @@ extension ServiceError {
     }
 
     init(decoding reader: inout ByteReader) throws(DecodingError) {
-        self.init(try reader.choice(), try reader.string(), item: try reader.optionalItem())
+        self.init(try reader.enumCase(), try reader.string(), item: try reader.optionalItem())
     }
 }
 
 extension ConsumedCapacity? {
-    /// Replaces the flag `tellsTableApart`, which it implies, when vector indexes follow.
+    /// Replaces the flag `reportsTableShare`, which it implies, when vector indexes follow.
     private static let vectorsTag: UInt8 = 140
 
     fileprivate func encode(into writer: inout ByteWriter) {
@@ -102,7 +102,7 @@ extension ConsumedCapacity? {
             writer.string(consumed.table)
             writer.varint(UInt64(consumed.halfUnits))
             if consumed.vectors.isEmpty {
-                writer.bool(consumed.tellsTableApart)
+                writer.bool(consumed.reportsTableShare)
             } else {
                 writer.u8(Self.vectorsTag)
                 writer.list(consumed.vectors) { writer, share in
@@ -126,19 +126,19 @@ extension ConsumedCapacity? {
             self = nil
             return
         }
-        let (table, halfUnits, tag) = (try reader.string(), try reader.amount(), try reader.u8())
+        let (table, halfUnits, tag) = (try reader.string(), try reader.boundedInt(), try reader.u8())
         guard tag <= 1 || tag == Self.vectorsTag else { throw DecodingError(offset: reader.offset) }
         var consumed = ConsumedCapacity(
             table: table,
             halfUnits: halfUnits,
-            tellsTableApart: tag > 0
+            reportsTableShare: tag > 0
         )
         if tag == Self.vectorsTag {
             consumed.vectors = try reader.list { reader throws(DecodingError) in
-                VectorWriteCapacity(index: try reader.string(), bytes: try reader.amount())
+                VectorWriteCapacity(index: try reader.string(), bytes: try reader.boundedInt())
             }
         }
-        if try reader.bool() { consumed.tableHalfUnits = try reader.amount() }
+        if try reader.bool() { consumed.tableHalfUnits = try reader.boundedInt() }
         consumed.locals = try Self.shares(&reader)
         consumed.globals = try Self.shares(&reader)
         self = consumed
@@ -149,7 +149,7 @@ extension ConsumedCapacity? {
     ) throws(DecodingError) -> [IndexCapacity] {
         var shares: [IndexCapacity] = []
         for _ in 0..<(try reader.count()) {
-            shares.append(IndexCapacity(index: try reader.string(), halfUnits: try reader.amount()))
+            shares.append(IndexCapacity(index: try reader.string(), halfUnits: try reader.boundedInt()))
         }
         return shares
     }

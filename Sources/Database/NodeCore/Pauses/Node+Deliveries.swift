@@ -25,7 +25,7 @@ struct Delivery {
         let feed: WaitingChange.Feed
         /// The changes that have not arrived.
         var changes: [LoggedChange] = []
-        /// Once all have, the log entry that records this for later leaders.
+        /// The log entry that records the completed delivery for later leaders.
         var recordedAt: UInt64?
     }
 
@@ -119,9 +119,9 @@ extension Node {
             guard budget > 0 else { return .failure(Self.tooMany) }
             guard let named = entry.first(where: { $0.id == id }) else { continue }
             if named.kind != .replication,
-                let obstacle = try self.obstacle(to: named, after: chosen, budget: &budget)
+                let blocker = try self.blocker(of: named, after: chosen, budget: &budget)
             {
-                return .failure(.rejected("\(id) cannot overtake \(obstacle)"))
+                return .failure(.rejected("\(id) cannot overtake \(blocker)"))
             }
             // An index applies the changes of one log entry together.
             for change in named.kind == .index ? entry.filter({ $0.feed == named.feed }) : [named] {
@@ -133,23 +133,23 @@ extension Node {
     }
 
     /// Describes the earlier change that an index or stream must get first, if there is one.
-    private func obstacle(to named: WaitingChange, after chosen: Set<String>, budget: inout Int)
+    private func blocker(of named: WaitingChange, after chosen: Set<String>, budget: inout Int)
         throws(StoreError) -> String?
     {
         guard let group = self.groups[partition: named.feed.partition] else { return nil }
-        if named.kind == .index, group.kin.awaitsIndexes {
+        if named.kind == .index, group.lineage.awaitsIndexes {
             return "the changes from before its partition was split or merged; deliver those first"
         }
         let (destination, position) = (named.feed.destination, named.change.position)
         let bound = named.kind == .index ? StreamPosition(entry: position.entry) : position
-        let earlier = try group.pending(
+        let earlier = try group.pendingChanges(
             for: destination,
             in: 0...position.entry,
             limit: chosen.count + 1,
             budget: &budget
         )
         return earlier.changes.filter { $0.position < bound }
-            .map { self.waiting($0, in: group, for: destination).id }
+            .map { self.makeWaitingChange($0, in: group, for: destination).id }
             .first { !chosen.contains($0) }
             .map {
                 "\($0): an index or a stream gets each partition's changes in order; "
@@ -185,7 +185,7 @@ extension Node {
     private mutating func advance(_ part: inout Delivery.Part, of delivery: Delivery)
         throws(DeliveryError) -> Bool
     {
-        let group = self.groups[partition: part.feed.partition].flatMap { $0.serves ? $0 : nil }
+        let group = self.groups[partition: part.feed.partition].flatMap { $0.isReadyLeader ? $0 : nil }
         let (feed, isLate) = (part.feed, delivery.deadline <= self.turn.now)
         if let entry = part.recordedAt {
             return isLate || group.map { $0.applied.value >= entry } != false
@@ -198,13 +198,13 @@ extension Node {
             )
         }
         guard let group else { throw failure("before their leader changed", "list them again") }
-        part.changes.removeAll { group.lacks($0, feed.destination) == false }
+        part.changes.removeAll { group.isPending($0, for: feed.destination) == false }
         guard let first = part.changes.first else {
             group.recordProgress(&self.turn)
             part.recordedAt = group.lastProposed
             return group.applied.value >= group.lastProposed
         }
-        guard group.lacks(first, feed.destination) != nil else {
+        guard group.isPending(first, for: feed.destination) != nil else {
             throw failure("before it was removed or rebuilt", "list them again")
         }
         guard !isLate else {
@@ -213,7 +213,7 @@ extension Node {
         }
         group.release(part.changes, to: feed.destination, &self.turn)
         // A stream has its records as soon as they are released.
-        guard feed.destination == .stream, group.lacks(first, .stream) == false else {
+        guard feed.destination == .stream, group.isPending(first, for: .stream) == false else {
             return false
         }
         return try self.advance(&part, of: delivery)

@@ -25,7 +25,7 @@ public struct WaitingChange: Sendable {
 
     /// The item after the change; nil if it was deleted.
     public var item: Item? { self.change.record.item }
-    public var stamp: Stamp { self.change.record.stamp }
+    public var timestamp: HybridTimestamp { self.change.record.timestamp }
 
     /// The changes of one partition for one destination.
     struct Feed: Hashable {
@@ -63,7 +63,7 @@ extension Node {
         var found: [(time: UInt64, change: WaitingChange)] = []
         var budget = NodeLimits.pendingBytes
         for case let group? in self.groups.partitions {
-            guard let table = self.catalog.streamedTable(group.home),
+            guard let table = self.catalog.liveOrSealedTable(group.home),
                 filter.table ?? table.name == table.name
             else { continue }
             func isSelected(_ destination: FeedDestination) -> Bool {
@@ -71,9 +71,9 @@ extension Node {
             }
             var gaps = group.backfilling.filter(isSelected)
                 .map { "is still backfilled to \(self.name(of: $0))" }
-            if group.leads(self.turn.peers, now: now) {
+            if group.isActiveLeader(self.turn.peers, now: now) {
                 for destination in group.destinations where isSelected(destination) {
-                    let read = try group.pending(
+                    let read = try group.pendingChanges(
                         for: destination,
                         limit: limit + 1,
                         budget: &budget
@@ -82,8 +82,8 @@ extension Node {
                     // A replicated write can have an older timestamp than the entry before it.
                     var time: UInt64 = 0
                     for change in read.changes {
-                        time = max(time, change.record.stamp.time)
-                        found.append((time, self.waiting(change, in: group, for: destination)))
+                        time = max(time, change.record.timestamp.time)
+                        found.append((time, self.makeWaitingChange(change, in: group, for: destination)))
                     }
                 }
             } else if group.isLeader || group.leader == nil && group.isVoter,
@@ -120,7 +120,7 @@ extension Node {
         }
     }
 
-    func waiting(
+    func makeWaitingChange(
         _ change: LoggedChange,
         in group: PartitionReplica,
         for destination: FeedDestination
@@ -132,8 +132,8 @@ extension Node {
             case .stream: (.stream, "s")
             }
         let entry = change.position.entry
-        let place = change.position.number - StreamPosition(entry: entry).number
-        let position = place == 0 ? "\(entry)" : "\(entry).\(place)"
+        let offset = change.position.number - StreamPosition(entry: entry).number
+        let position = offset == 0 ? "\(entry)" : "\(entry).\(offset)"
         return WaitingChange(
             id: "\(self.settings.regionName):\(group.id.number)-\(position)\(suffix)",
             kind: kind,
@@ -154,17 +154,17 @@ extension Node {
             .map { UInt64(String(decoding: $0, as: UTF8.self)) }
         guard id.hasPrefix(prefix), numbers.count >= 2, let partition = numbers[0],
             let entry = numbers[1], let group = self.groups[partition: PartitionID(partition)],
-            group.leads(self.turn.peers, now: self.turn.now)
+            group.isActiveLeader(self.turn.peers, now: self.turn.now)
         else { return [] }
         var found: [WaitingChange] = []
         for destination in group.destinations {
-            found += try group.pending(
+            found += try group.pendingChanges(
                 for: destination,
                 in: entry...entry,
                 limit: .max,
                 budget: &budget
             )
-            .changes.map { self.waiting($0, in: group, for: destination) }
+            .changes.map { self.makeWaitingChange($0, in: group, for: destination) }
         }
         return found
     }

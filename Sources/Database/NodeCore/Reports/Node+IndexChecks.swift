@@ -7,28 +7,28 @@ public import Primitives
 import Raft
 import RaftGroups
 
-/// What the partitions that one node leads ought to have made of an index, and what it holds.
+/// The expected and actual contents of an index, over the partitions that one node leads.
 ///
-/// Summed over the nodes of a region the two are equal once everything is in: every entry follows
-/// from one item, and every item with the index's key has an entry.
+/// Summed over a region's nodes, the two are equal once the index has caught up: every item with
+/// the index's key has exactly one entry.
 public struct IndexDigest: Equatable, Sendable {
     public var table: String
     public var index: String
-    /// From the items of partitions of the table that are led here.
-    public var wantedCount: UInt64 = 0
-    public var wantedSum: UInt64 = 0
-    /// From partitions of the index that are led here.
+    /// The entries computed from the items of locally led table partitions.
+    public var expectedCount: UInt64 = 0
+    public var expectedSum: UInt64 = 0
+    /// The entries stored in locally led index partitions.
     public var foundCount: UInt64 = 0
     public var foundSum: UInt64 = 0
-    /// Partitions of the table led here that have nothing under way, and all that are led here.
+    /// The number of the `led` table partitions that have no pending index changes.
     public var drained = 0
     public var led = 0
 
     public var isDrained: Bool { self.drained == self.led }
 }
 
-/// A replica here of a partition of a global index.
-public struct IndexPlace: Sendable {
+/// A local replica of a global index's partition.
+public struct HostedIndexReplica: Sendable {
     public var partition: PartitionID
     public var table: String
     public var index: String
@@ -42,49 +42,47 @@ extension Node {
     }
 
     /// The partitions of global indexes with a replica here.
-    public var indexPlaces: [IndexPlace] {
+    public var hostedIndexReplicas: [HostedIndexReplica] {
         self.catalog.visibleTables.flatMap { table in
             table.options.globals.flatMap { index in
                 self.catalog.partitions(of: index.id).compactMap { partition in
                     guard let group = self.groups[partition: partition.id]
                     else { return nil }
-                    return IndexPlace(
+                    return HostedIndexReplica(
                         partition: partition.id,
                         table: table.name,
                         index: index.name,
-                        isLeader: group.serves
+                        isLeader: group.isReadyLeader
                     )
                 }
             }
         }
     }
 
-    /// How a partition that is led here feeds an index, in words.
-    public func indexStreamTexts(slot: Int) -> [String] {
+    /// Describes a local leader's progress for each of its indexes.
+    public func indexProgressDescriptions(slot: Int) -> [String] {
         self.groups.partitions[slot]?.indexProgress.map(\.text) ?? []
     }
 
-    /// The digests of all global indexes, as far as this node leads; costs a scan of its items, for
-    /// checks.
-    ///
-    /// - Throws: what the store answered.
+    /// Returns the digests of all global indexes, scanning the items of every locally led
+    /// partition.
     public func indexDigests() throws(StoreError) -> [IndexDigest] {
         var found: [IndexDigest] = []
         for table in self.catalog.visibleTables {
             for index in table.options.globals {
                 var digest = IndexDigest(table: table.name, index: index.name)
                 for partition in self.catalog.partitions(of: table.id) {
-                    guard let group = self.leading(partition.id) else { continue }
+                    guard let group = self.readyLeader(of: partition.id) else { continue }
                     let local = group.partition
-                    let wanted = try local.expectedEntries(of: index.definition, self.turn.store)
-                    digest.wantedCount += wanted.count
-                    digest.wantedSum &+= wanted.sum
+                    let expected = try local.expectedEntries(of: index.definition, self.turn.store)
+                    digest.expectedCount += expected.count
+                    digest.expectedSum &+= expected.sum
                     digest.led += 1
                     let progress = group.indexProgress.first { $0.id == index.id }
                     if progress?.isDrained == true { digest.drained += 1 }
                 }
                 for partition in self.catalog.partitions(of: index.id) {
-                    guard let local = self.leading(partition.id)?.partition else { continue }
+                    guard let local = self.readyLeader(of: partition.id)?.partition else { continue }
                     digest.foundCount += local.itemCount
                     digest.foundSum &+= local.digest.total
                 }
@@ -94,7 +92,7 @@ extension Node {
         return found
     }
 
-    private func leading(_ id: PartitionID) -> PartitionReplica? {
-        self.groups[partition: id].flatMap { $0.serves ? $0 : nil }
+    private func readyLeader(of id: PartitionID) -> PartitionReplica? {
+        self.groups[partition: id].flatMap { $0.isReadyLeader ? $0 : nil }
     }
 }

@@ -3,15 +3,14 @@ import GlobalReplication
 import Primitives
 import RaftGroups
 
-/// What a simulation asks a node after its steps. Nothing here is called by a node process.
+/// Invariant checks that only simulations call.
 extension Node {
-    /// What does not hold of this node, in words; to be asked between turns.
+    /// Returns the node's violated invariants; call it between turns.
     ///
-    /// Everything in memory is looked at. With `sampleDigests` one partition is recounted from its
-    /// stored records too, and what one group has promised is compared with what the disk holds:
-    /// another one each time, as `sample` counts on.
+    /// All in-memory state is checked. With `sampleDigests`, the group that `sample` selects is
+    /// also recounted from its stored records and compared with its durable Raft state.
     public func checkInvariants(sampleDigests: Bool = false, sample: UInt64 = 0) -> [String] {
-        var broken = BrokenInvariants()
+        var broken = InvariantViolations()
         self.checkTables(&broken)
         for case let group? in self.groups.slots { self.check(group, &broken) }
         broken.add(self.catalog.checkInvariants(), of: "catalog")
@@ -22,11 +21,11 @@ extension Node {
         return broken.list
     }
 
-    /// As ``checkInvariants(sampleDigests:sample:)`` of the groups that the last turn changed.
+    /// Returns the violated invariants of the groups that the last turn changed.
     ///
-    /// The catalog is not looked at again while it has the version `checkedCatalog`.
+    /// The catalog is skipped while its version equals `checkedCatalog`.
     public func checkTurn(checkedCatalog: UInt64?) -> [String] {
-        var broken = BrokenInvariants()
+        var broken = InvariantViolations()
         for group in self.turn.schedule.flushed where group.isHosted {
             self.check(group, &broken)
         }
@@ -36,19 +35,19 @@ extension Node {
         return broken.list
     }
 
-    /// What does not hold of what the disk holds of all groups; costs a scan of everything.
+    /// Returns the violated invariants of all stored state, which takes a full scan.
     public func checkStored() -> [String] {
-        var broken = BrokenInvariants()
+        var broken = InvariantViolations()
         for group in self.groups.slots { self.checkStored(group, &broken) }
         return broken.list
     }
 
-    private func checkStored(_ group: GroupReplica?, _ broken: inout BrokenInvariants) {
+    private func checkStored(_ group: GroupReplica?, _ broken: inout InvariantViolations) {
         guard let group else { return }
         broken.add(group.checkStored(self.turn), of: "group \(group.id.number)")
     }
 
-    private func check(_ group: GroupReplica, _ broken: inout BrokenInvariants) {
+    private func check(_ group: GroupReplica, _ broken: inout InvariantViolations) {
         var found = group.checkInvariants(self.turn)
         if let identity = self.identity, !group.replica.sharesDisk(with: identity) {
             found.append("a replica of another incarnation")
@@ -56,7 +55,7 @@ extension Node {
         broken.add(found, of: "group \(group.id.number)")
     }
 
-    private func checkTables(_ broken: inout BrokenInvariants) {
+    private func checkTables(_ broken: inout InvariantViolations) {
         broken.add(self.turn.clocks.hybrid.checkInvariants(), of: "clock")
         broken.add(self.requests.checkInvariants(), of: "requests")
         broken.add(self.outgoingSnapshots.checkInvariants(), of: "snapshots")
@@ -68,10 +67,10 @@ extension Node {
             self.requests.pending.count == waiters,
             "\(waiters) wait for \(self.requests.pending.count) answers"
         )
-        // A catalog that jumped is followed with the next step.
-        let isFollowed = self.remembered.isSubset(of: self.catalog.homes) || self.catalogJumped
+        // After a catalog snapshot, the cleanup happens in the next step.
+        let isFollowed = self.trackedTables.isSubset(of: self.catalog.tableAndIndexIDs) || self.catalogWasReplaced
         broken.expect(isFollowed, "something is remembered of tables that are gone")
-        broken.expect(self.early.count <= NodeLimits.earlyMax, "\(self.early.count) early votes")
+        broken.expect(self.earlyMessages.count <= NodeLimits.earlyMessagesMax, "\(self.earlyMessages.count) early votes")
         broken.expect(
             self.outgoingSnapshots.count <= NodeLimits.snapshotStreamsMax,
             "\(self.outgoingSnapshots.count) snapshots are on their way"

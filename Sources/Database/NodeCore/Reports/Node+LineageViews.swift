@@ -6,19 +6,19 @@ public import Placement
 public import Primitives
 import RaftGroups
 
-/// A replica here of a partition that serves a table, as this node's copy of the catalog has it.
+/// A local replica of a partition that serves a table, according to the local catalog.
 public struct ServingReplica: Sendable {
     public var id: PartitionID
     public var range: KeyRange
-    /// It has what the partition's parents left, and has not closed.
+    /// Whether it has all records of its parents and has not closed.
     public var isOpen: Bool
-    /// It leads, and takes writes.
+    /// Whether it is the leader and accepts writes.
     public var isLeader: Bool
-    /// Of all its items.
+    /// The digest of all its items.
     public var digest: UInt64
 }
 
-/// What simulations look at of splits and merges.
+/// Read-only views of splits and merges for simulations.
 extension Node {
     public var partitionMap: PartitionMap { self.catalog.map }
     public var lineage: Lineage { self.catalog.lineage }
@@ -30,15 +30,14 @@ extension Node {
             return ServingReplica(
                 id: partition.id,
                 range: partition.range,
-                isOpen: group.holdsKeys,
-                isLeader: group.takesWrites,
+                isOpen: group.ownsKeys,
+                isLeader: group.acceptsWrites,
                 digest: group.partition.digest.total
             )
         }
     }
 
-    /// Of each replica with a shared log: the last entry on record, and what its voter takes for
-    /// committed.
+    /// Returns the last stored index and the commit index of each local shared log.
     public func sharedLogs(now: Instant) -> [(keys: KeyRange, last: UInt64, commit: UInt64)] {
         self.groups.partitions.compactMap { group in
             guard let log = group?.partition.sharedLog, log.stage != .closed,
@@ -48,21 +47,21 @@ extension Node {
         }
     }
 
-    /// The partitions that have taken writes of a table: retired ones, too.
-    public func writers(of name: String) -> [PartitionID] {
-        self.catalog.table(named: name).map { self.catalog.writers(of: $0.id).map(\.id) } ?? []
+    /// Returns all partitions that have accepted writes for a table, including retired ones.
+    public func writtenPartitions(of name: String) -> [PartitionID] {
+        self.catalog.table(named: name).map { self.catalog.partitionsWithWrites(of: $0.id).map(\.id) } ?? []
     }
 
-    /// What a split or a merge still waits for, in words; nil when none does.
-    public var unfinishedSuccession: String? {
-        if let succession = self.lineage.underWay.first {
-            return "partition \(succession.parents[0].number) is \(succession.phase) for ever"
+    /// A description of what a split or merge still waits for, or nil if all are finished.
+    public var unfinishedRepartition: String? {
+        if let repartition = self.lineage.inFlight.first {
+            return "partition \(repartition.parents[0].number) is \(repartition.phase) for ever"
         }
         for retired in self.lineage.retired {
             let name = "retired partition \(retired.id.number)"
-            if retired.owesIndexes { return "\(name) owes indexes" }
-            if retired.owesRegions { return "\(name) owes other regions" }
-            let triggers = self.catalog.streamedTable(retired.home)?.streamReaders ?? []
+            if retired.hasPendingIndexChanges { return "\(name) owes indexes" }
+            if retired.hasUnreplicatedChanges { return "\(name) owes other regions" }
+            let triggers = self.catalog.liveOrSealedTable(retired.table)?.streamReaders ?? []
             if triggers.count > retired.triggersDone.count { return "\(name) owes a trigger" }
             if self.groups[partition: retired.id]?.partition.itemCount ?? 0 > 0 {
                 return "\(name) has items"

@@ -12,11 +12,11 @@ public struct InboundLag: Sendable {
     public var table: String
     public var source: RegionID
     public var histogram: Histogram
-    /// The part that passed before the changes were sent.
+    /// The part of the lag that elapsed before the changes were sent.
     public var untilSent: Histogram
 }
 
-/// What one table has committed here and one region has not acknowledged.
+/// A table's committed changes that one region has not acknowledged.
 public struct OutboundLag: Sendable {
     public var table: String
     public var destination: RegionID
@@ -32,52 +32,52 @@ public struct PartitionDigest: Sendable {
     public var position: Int
     public var isLeader: Bool
     public var total: UInt64
-    /// Those that have keys of the partition, in order.
+    /// The buckets that overlap the partition, in key order.
     public var buckets: [(start: KeyBoundary, sum: UInt64)]
     public var items: UInt64
     public var bytes: UInt64
 }
 
-/// One item, or what a deletion left of it, as a digest bucket counts it.
+/// An item or tombstone as it contributes to a digest bucket.
 public struct DigestKey: Sendable {
     public var key: Item
-    public var stamp: Stamp
+    public var timestamp: HybridTimestamp
     public var hash: UInt64
     public var isDeleted: Bool
 }
 
-/// A conflict with the key in the form clients know.
-public struct LedgerEntry: Sendable {
-    /// Counts the conflicts of its partition from one, on every replica alike.
+/// A recorded conflict, with its key as attributes.
+public struct ConflictLedgerEntry: Sendable {
+    /// The conflict's number in its partition, starting at one and equal on all replicas.
     public var number: UInt64
     public var record: ConflictRecord
     public var key: Item
 }
 
-/// Copies of what a node knows, for operators.
+/// Snapshots of a node's state for operators.
 extension Node {
-    /// Those since the last call, in order; see ``NodeSettings/recordsWaits``.
-    public mutating func takeWaits() -> [WaitRecord] {
+    /// Returns the wait records since the last call; see ``NodeSettings/recordsWaits``.
+    public mutating func takeWaitRecords() -> [WaitRecord] {
         guard !self.requests.waits.isEmpty else { return [] }
         defer { self.requests.waits = [] }
         return self.requests.waits
     }
 
-    /// The client or node for whom a call is under way; nil when it is for nobody's request.
+    /// Returns the client or peer on whose behalf a call was made, or nil for internal calls.
     public func requester(ofCall call: UInt64) -> Origin? { self.requests.requester(ofCall: call) }
 
-    public func change(in partition: PartitionID, at index: UInt64) -> OwedChange? {
-        self.groups[partition: partition]?.owedChange(at: LogIndex(index))
+    public func unreplicatedChange(in partition: PartitionID, at index: UInt64) -> UnreplicatedChange? {
+        self.groups[partition: partition]?.unreplicatedChange(at: LogIndex(index))
     }
 
     public func resourceReports() -> [ResourceReport] {
         self.catalog.resourceReports()
     }
 
-    public func backfillShares(now: Instant) -> [BackfillShare] {
-        self.catalog.backfillShares { partition in
+    public func indexBackfillProgress(now: Instant) -> [IndexBackfillFraction] {
+        self.catalog.indexBackfillProgress { partition in
             guard let group = self.groups[partition: partition],
-                group.leads(self.turn.peers, now: now)
+                group.isActiveLeader(self.turn.peers, now: now)
             else {
                 return []
             }
@@ -85,12 +85,12 @@ extension Node {
         }
     }
 
-    /// What was counted since the last call, or for keys since the last that asked for them.
+    /// Returns the usage since the last call; key counts accumulate until a call with `withKeys`.
     public mutating func takeUsage(withKeys: Bool) -> UsagePage {
-        for (table, source, lags) in self.turn.inboundLag.takeUntold() {
-            self.gate.usage.applied(lags, from: source, of: table)
+        for (table, source, lags) in self.turn.inboundLag.takeUnreported() {
+            self.admission.usage.recordLag(lags, from: source, of: table)
         }
-        return self.gate.usage.takePage(withKeys: withKeys, self.catalog)
+        return self.admission.usage.takePage(withKeys: withKeys, self.catalog)
     }
 
     /// The groups that a replica here leads, the catalog among them.
@@ -98,26 +98,26 @@ extension Node {
         self.groups.slots.compactMap { group in group?.isLeader == true ? group?.id : nil }
     }
 
-    /// True while this node may answer strong reads of the group without asking anybody.
-    public func answersAlone(for group: PartitionID, now: Instant) -> Bool {
-        self.groups[group]?.leadsAlone(self.turn.peers, now: now) ?? false
+    /// Returns whether this node holds a group's leader lease.
+    public func hasLeaderLease(for group: PartitionID, now: Instant) -> Bool {
+        self.groups[group]?.hasLeaderLease(self.turn.peers, now: now) ?? false
     }
 
     public func transactionReport(now: Instant) -> TransactionReport {
-        var held: [TransactionReport.Held] = []
+        var held: [TransactionReport.StuckIntents] = []
         for case let group? in self.groups.partitions {
-            // What the partition decides itself waits for nobody.
+            // A transaction whose home is this partition waits for no other.
             for transaction in group.abandonedTransactions(now: now)
             where transaction.home != group.id {
                 let names = (self.name(of: group.id), self.name(of: transaction.home))
                 let age = transaction.since > now ? nil : now.since(transaction.since)
                 let known = held.firstIndex { ($0.partition, $0.waitsFor) == names }
-                let place = known ?? held.count
+                let position = known ?? held.count
                 if known == nil {
                     held.append(.init(partition: names.0, waitsFor: names.1, items: 0, age: age))
                 }
-                held[place].items += transaction.keyCount
-                held[place].age = age.flatMap { age in held[place].age.map { max($0, age) } }
+                held[position].items += transaction.keyCount
+                held[position].age = age.flatMap { age in held[position].age.map { max($0, age) } }
             }
         }
         return TransactionReport(self.requests.transactions, self.turn.arrivals, held, self.catalog)
@@ -140,28 +140,28 @@ extension Node {
     public func outboundLag(now: Instant) -> [OutboundLag] {
         var found: [OutboundLag] = []
         for case let group? in self.groups.partitions {
-            let ways = group.backlogs
-            guard !ways.isEmpty, let table = self.catalog.table(group.home)
+            let backlogs = group.backlogs
+            guard !backlogs.isEmpty, let table = self.catalog.table(group.home)
             else { continue }
-            for way in ways {
+            for backlog in backlogs {
                 let known = found.firstIndex {
-                    $0.table == table.name && $0.destination == way.region
+                    $0.table == table.name && $0.destination == backlog.region
                 }
-                let place = known ?? found.count
-                if known == nil { found.append(.init(table: table.name, destination: way.region)) }
-                found[place].backlogChanges += way.changes
-                found[place].backlogBytes += way.bytes
-                let age = way.oldest.map(now.since) ?? 0
-                found[place].watermarkAge = max(found[place].watermarkAge, age)
+                let position = known ?? found.count
+                if known == nil { found.append(.init(table: table.name, destination: backlog.region)) }
+                found[position].backlogChanges += backlog.changes
+                found[position].backlogBytes += backlog.bytes
+                let age = backlog.oldest.map(now.since) ?? 0
+                found[position].watermarkAge = max(found[position].watermarkAge, age)
             }
         }
         return found
     }
 
-    /// The digests of a table's partitions that have a replica here; nil for an unknown table.
+    /// Returns the digests of a table's local replicas, or nil for an unknown table.
     ///
-    /// With a time, only who can serve then is their leader: one that lost the others goes on as
-    /// such, and may know less than their next one.
+    /// With `now`, a replica counts as leader only if it has contact with a majority, because an
+    /// isolated leader may be stale.
     public func digests(of name: String, now: Instant? = nil) -> [PartitionDigest]? {
         guard let table = self.catalog.table(named: name) else { return nil }
         var found: [PartitionDigest] = []
@@ -173,9 +173,9 @@ extension Node {
                     id: partition.id,
                     range: partition.range,
                     position: position,
-                    // A closed parent lacks what its heirs have taken since.
-                    isLeader: group.holdsKeys
-                        && now.map { group.leads(self.turn.peers, now: $0) } ?? group.serves,
+                    // A closed parent lacks the writes that its children have accepted.
+                    isLeader: group.ownsKeys
+                        && now.map { group.isActiveLeader(self.turn.peers, now: $0) } ?? group.isReadyLeader,
                     total: local.digest.total,
                     buckets: local.digest.buckets.enumerated().compactMap { bucket, sum in
                         let tokens = local.digest.tokens(of: bucket)
@@ -190,21 +190,23 @@ extension Node {
         return found
     }
 
-    /// The first of some keys, and where to go on; nil unless they are a partition's that is led
-    /// here and has not been succeeded.
+    /// Returns the first keys of a range and the boundary at which to resume.
+    ///
+    /// The result is nil unless this node leads the partition and the partition still owns the
+    /// range.
     public func digestKeys(
         _ range: KeyRange,
         of id: PartitionID
     ) throws(StoreError) -> (keys: [DigestKey], next: KeyBoundary?)? {
         guard let table = self.catalog.map.table(of: id).flatMap({ self.catalog.table($0) }),
-            let group = self.groups[partition: id], group.serves, group.holdsKeys,
+            let group = self.groups[partition: id], group.isReadyLeader, group.ownsKeys,
             group.partition.range.covers(range)
         else { return nil }
         let slice = try group.partition.digestEntries(of: range, self.turn.store)
         let keys = slice.entries.map { entry in
             DigestKey(
                 key: entry.key.keyItem(table.schema),
-                stamp: entry.stamp,
+                timestamp: entry.timestamp,
                 hash: entry.hash,
                 isDeleted: entry.isTombstone
             )
@@ -212,15 +214,15 @@ extension Node {
         return (keys, slice.next.map { KeyBoundary(key: $0.bytes + [0]) })
     }
 
-    /// What is stored under a key, if anything, without taking capacity or being counted.
+    /// Reads a stored record without consuming capacity or updating metrics.
     ///
-    /// Nil unless its partition is led here and can be read.
+    /// The outer optional is nil unless this node leads the partition and can read it.
     public func peek(at key: Item, of name: String, now: Instant) -> ItemRecord?? {
         guard let table = self.catalog.layout(ofTable: name),
             let key = try? ItemKey(table.schema, keyAttributes: key),
             let placed = self.catalog.map.partition(of: table.id, holding: key.bytes),
-            let group = self.groups[partition: placed.id], group.holdsKeys,
-            group.leads(self.turn.peers, now: now)
+            let group = self.groups[partition: placed.id], group.ownsKeys,
+            group.isActiveLeader(self.turn.peers, now: now)
         else { return nil }
         do throws(StoreError) {
             return .some(try group.partition.storedRecord(key, self.turn.store))
@@ -229,17 +231,16 @@ extension Node {
         }
     }
 
-    /// The conflicts behind a number that a partition led here has decided, oldest first; nil when
-    /// it is not led here.
+    /// Returns a partition's conflicts after `number`, oldest first, or nil if it is not led here.
     public func conflicts(
         of id: PartitionID,
         after number: UInt64,
         max limit: Int
-    ) throws(StoreError) -> [LedgerEntry]? {
-        guard let group = self.groups[partition: id], group.serves else { return nil }
+    ) throws(StoreError) -> [ConflictLedgerEntry]? {
+        guard let group = self.groups[partition: id], group.isReadyLeader else { return nil }
         let partition = group.partition
         return try partition.conflicts(after: number, max: limit, self.turn.store).map { entry in
-            LedgerEntry(
+            ConflictLedgerEntry(
                 number: entry.number,
                 record: entry.record,
                 key: ItemKey(trusted: entry.record.key).keyItem(partition.descriptor.schema)

@@ -5,26 +5,26 @@ public import Primitives
 import RaftGroups
 
 /// A partition that has a replica here, and the table whose items it holds.
-public struct PartitionPlace: Sendable {
+public struct HostedPartition: Sendable {
     public var partition: PartitionID
     public var table: String
     public var schema: KeySchema
 }
 
-/// What a host needs to write down keys for people.
+/// Schema lookups with which a host formats keys for display.
 extension Node {
-    /// The key of the table that a partition belongs to, also of a sealed one.
+    /// Returns the key schema of a partition's table, even if the table is sealed.
     public func keySchema(of partition: PartitionID) -> KeySchema? {
         self.catalog.table(streamedBy: partition)?.schema
     }
 
-    /// The name of the table that a partition belongs to; nil when it is gone, or for an index's.
+    /// Returns the name of a partition's table, or nil for a deleted table or an index.
     public func tableName(of partition: PartitionID) -> String? {
         self.catalog.map.table(of: partition).flatMap { self.catalog.table($0)?.name }
     }
 
     /// The partitions with a replica here.
-    public var partitionPlaces: [PartitionPlace] {
+    public var hostedPartitions: [HostedPartition] {
         self.catalog.tables.flatMap { table in
             self.catalog.partitions(of: table.id).compactMap { partition in
                 guard self.groups[partition: partition.id] != nil else { return nil }

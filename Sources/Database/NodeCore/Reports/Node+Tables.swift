@@ -52,8 +52,8 @@ extension Node {
     }
 
     private func ledReplica(of id: PartitionID, now: Instant) -> PartitionReplica? {
-        guard let group = self.groups[partition: id], group.holdsKeys,
-            group.leads(self.turn.peers, now: now)
+        guard let group = self.groups[partition: id], group.ownsKeys,
+            group.isActiveLeader(self.turn.peers, now: now)
         else { return nil }
         return group
     }

@@ -7,61 +7,63 @@ public import Primitives
 public import Raft
 public import RaftGroups
 
-/// What one region has of a table that others may have too.
-public struct SharedTable: Equatable, Sendable {
-    /// Of the global table, or of what would be one with another replica.
-    public var life: GlobalTableID
-    /// The changes that it has seen; nil while it never had another replica.
+/// One region's state of a table, for comparison with other regions.
+public struct RegionalTableState: Equatable, Sendable {
+    /// The global table's ID, or the ID that it would get with a second replica.
+    public var incarnation: GlobalTableID
+    /// The version of the definition, or nil if the table never had another replica.
     public var version: VersionVector?
     public var status: TableStatus
     public var regions: [RegionID]
     public var digest: UInt64
-    /// What the region's catalog calls it.
+    /// The table's ID in the region's catalog.
     public var id: TableID
-    /// The change that added the region; nil as is `version`.
-    public var joined: Stamp?
+    /// The timestamp at which the region joined, or nil if the table never had another replica.
+    public var joined: HybridTimestamp?
 }
 
-/// All that a replica's shards tell.
+/// All stream records of one replica.
 public struct StreamedChanges: Sendable {
-    /// Under the numbers that consumers know them by.
+    /// The records, with the sequence numbers that consumers see.
     public var records: [StreamRecord]
-    /// From the partition's first change on: nothing is forgotten.
-    public var isWhole: Bool
-    /// The items are gone: with their table, of which this node may not have heard, or to heirs.
+    /// Whether the records start at the partition's first change.
+    public var isComplete: Bool
+    /// Whether the items were transferred to children or deleted with the table.
+    ///
+    /// The local catalog may not show the deletion yet.
     public var isSealed: Bool
 }
 
-/// What simulations look at, and change nothing of.
+/// Read-only views for simulations.
 extension Node {
-    /// What the stream of a partition tells here; nil where there is none.
-    public func streamed(_ partition: PartitionID) throws(StreamReadError) -> StreamedChanges? {
+    /// Returns a partition's local stream records, or nil if it has no stream.
+    public func streamedChanges(_ partition: PartitionID) throws(StreamReadError) -> StreamedChanges? {
         guard let group = self.groups[partition: partition], let first = group.shards.first,
             let records = try group.streamedRecords()
         else { return nil }
         return StreamedChanges(
             records: records.map { record in
-                var told = record
-                told.position = StreamPosition(number: first.sequence(of: record.position))
-                return told
+                var numbered = record
+                numbered.position = StreamPosition(number: first.sequence(of: record.position))
+                return numbered
             },
-            isWhole: first.isFirst,
-            isSealed: group.isSealed || group.partition.handover?.isEmptied == true
+            isComplete: first.isFirst,
+            isSealed: group.isSealed || group.partition.transfer?.isEmptied == true
         )
     }
 
     /// The stream that a table has now.
-    public func stream(of table: String) -> ResourceName? {
+    public func stream(of table: String) -> DynamoResourceARN? {
         guard let stream = self.catalog.table(named: table)?.settings.stream else { return nil }
         let region = self.settings.regionName
         let summary = StreamSummary(region: region, table: table, enabledAt: stream.enabledAt)
-        return ResourceName(
+        return DynamoResourceARN(
             arn: summary.arn,
             partition: "aws",
             region: region,
             account: OwnAccount.id,
             table: table,
-            rest: "stream/\(summary.label)"
+            subresource: "stream/\(summary.label)"
         )
     }
 
@@ -69,7 +71,7 @@ extension Node {
         self.catalog.table(named: table)?.options.triggers.isEmpty == false
     }
 
-    /// Whether a trigger has read changes here that it is not done with.
+    /// Whether any trigger has read changes that it has not finished processing.
     public var hasWaitingTriggers: Bool { self.triggers.readers.contains { $0.first != nil } }
 
     /// The replicas here, in slot order.
@@ -96,9 +98,9 @@ extension Node {
     /// The members of a group, as its replica here knows them.
     public func configuration(slot: Int) -> Configuration? { self.groups.slots[slot]?.members }
 
-    /// Whether this node's copy of the catalog names a partition, wherever it lies.
+    /// Returns whether the local catalog lists a partition on any node.
     public func isPlaced(_ partition: PartitionID) -> Bool {
-        self.catalog.place(of: partition) != nil
+        self.catalog.placement(of: partition) != nil
     }
 
     /// Whether this node's copy of the catalog has a table, and has it active.
@@ -107,17 +109,17 @@ extension Node {
         return self.description(of: record).status == .active
     }
 
-    /// The command that changed a table last, as far as this node knows; zero for no table.
+    /// Returns the index of the last command that changed a table, or zero if it is unknown.
     public func tableVersion(_ name: String) -> UInt64 {
         self.catalog.position(named: name).map { self.catalog.tables[$0].version } ?? 0
     }
 
-    /// A table as regions compare it.
-    public func sharedTable(_ name: String) -> SharedTable? {
+    /// Returns this region's state of a table.
+    public func regionalTableState(_ name: String) -> RegionalTableState? {
         guard let table = self.catalog.table(named: name) else { return nil }
         let own = self.settings.region
-        return SharedTable(
-            life: table.global?.id
+        return RegionalTableState(
+            incarnation: table.global?.id
                 ?? GlobalTableID(region: own, table: table.id, createdAt: table.createdAt),
             version: table.global?.version,
             status: self.description(of: table).status,
@@ -128,11 +130,11 @@ extension Node {
         )
     }
 
-    /// The time of the last stamp that was issued here, or of a later one that was seen.
-    public var stampTime: UInt64 { self.turn.clocks.hybrid.last }
+    /// The latest time that the hybrid clock has issued or observed.
+    public var hybridClockTime: UInt64 { self.turn.clocks.hybrid.last }
 
     /// Conflicts on record in the partitions that are led here.
-    public var conflictsLed: UInt64 {
+    public var conflictCount: UInt64 {
         self.groups.partitions.reduce(0) { sum, group in
             guard let group, group.isLeader else { return sum }
             return sum + group.partition.ledger.entries
@@ -140,8 +142,8 @@ extension Node {
     }
 
     /// True for a leader whose members are all voters of the latest incarnation and hold its log.
-    public func isWhole(slot: Int, replicas: Int) -> Bool {
-        guard let group = self.groups.slots[slot], group.serves else { return false }
+    public func isFullyReplicated(slot: Int, replicas: Int) -> Bool {
+        guard let group = self.groups.slots[slot], group.isReadyLeader else { return false }
         let members = group.members
         return members.voters.count == replicas && !group.isChangingMembers
             && (members.voters + members.learners).allSatisfy(self.catalog.isCurrent)
@@ -152,13 +154,14 @@ extension Node {
 
     // MARK: Streams and triggers
 
-    /// The partitions of all tables that a name has meant and whose streams can be read.
+    /// Returns the partitions with readable streams of all tables that have had this name.
     public func streamedPartitions(ofAll table: String) -> [PartitionID] {
-        self.catalog.streamedTables(named: table).flatMap { self.catalog.writers(of: $0.id) }
+        self.catalog.liveOrSealedTables(named: table).flatMap { self.catalog.partitionsWithWrites(of: $0.id) }
             .map(\.id)
     }
 
-    /// Whether no stream was forgotten yet: none is old, and deleted tables are few.
+    /// Whether no stream can have been trimmed, given the retention and the number of deleted
+    /// tables.
     public var keepsAllStreams: Bool {
         self.settings.shards.keptFor >= Self.longerThanRuns
             && self.catalog.sealedTables.count < Catalog.sealedTablesMax
@@ -171,7 +174,7 @@ extension Node {
     }
 
     /// All triggers of this region, and in how many partitions each reads.
-    public var triggersKnown: [KnownTrigger] { self.triggers.all(self.catalog) }
+    public var knownTriggers: [KnownTrigger] { self.triggers.knownTriggers(self.catalog) }
 
     public var triggerJournal: TriggerJournal { self.triggers.journal }
 }

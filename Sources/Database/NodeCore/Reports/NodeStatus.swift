@@ -7,16 +7,16 @@ public import Primitives
 import Raft
 public import RaftGroups
 
-/// By how many nodes of its region a node is heard; what comes first serves clients better.
-public enum Hearing: Comparable, Sendable {
+/// How many nodes of its region acknowledge a node's heartbeats, ordered from best to worst.
+public enum NodeReachability: Comparable, Sendable {
     case byAll
-    /// Not all partitions may have a leader that it can ask.
+    /// A majority does, so the leaders of some partitions may be unreachable.
     case byMost
-    /// It is cut off from the majority.
+    /// The node is cut off from the majority.
     case byFew
 }
 
-/// What a node tells of itself; a copy, for reports.
+/// A snapshot of a node's state for status reports.
 public struct NodeStatus: Sendable {
     public struct Peer: Sendable {
         public var node: NodeID
@@ -40,13 +40,13 @@ public struct NodeStatus: Sendable {
     public struct Table: Sendable {
         public var name: String
         public var status: String
-        /// A witness is among them.
+        /// The table's regions, including a witness.
         public var replicas: [RegionID]
-        /// Regions that lack changes of a table which leaves this one: it waits for them.
+        /// The regions for which a change to the table's replicas is waiting.
         public var awaited: [RegionID]
-        /// How long its permission to replicate can still be given back; nil while it has it.
+        /// The time left to restore a revoked replication permission, or nil if it is not revoked.
         public var timeLeft: Nanoseconds?
-        /// It is, or was, one of a strong table, and is denied.
+        /// Whether this is a current or former MRSC replica whose permission is revoked.
         public var isInaccessible: Bool
         public var partitions: [Partition]
     }
@@ -58,26 +58,26 @@ public struct NodeStatus: Sendable {
     public var paused: [RegionID]
     public var pausedTables: [TablePause]
     public var peers: [Peer]
-    /// Replicas here, but for those of sealed tables.
+    /// The number of local replicas, excluding those of sealed tables.
     public var groups: Int
-    /// Groups that this node leads and may answer for; a leader without followers may not.
+    /// The number of groups that this node leads while in contact with a majority.
     public var leading: Int
     public var tables: [Table]
-    public var strongTables: [StrongReport]
+    public var strongTables: [StrongTableReport]
     public var ring: [(node: NodeID, partsPerMillion: UInt32)]
-    /// The greatest time of all versions here; of a hybrid clock, too, which counts on from there.
-    public var greatestStamp: UInt64
+    /// The latest time of any stored version or of the hybrid clock.
+    public var latestTimestamp: UInt64
 }
 
 extension Node {
-    /// Whether the other nodes of the region hear this one.
-    public func hearing(now: Instant) -> Hearing {
+    /// Returns how many of the region's nodes acknowledge this node's heartbeats.
+    public func reachability(now: Instant) -> NodeReachability {
         let liveness = self.turn.peers.liveness
-        // One that was not let in yet cannot know whom it ought to hear.
-        guard self.identity != nil, self.catalog.roster[self.settings.id] != nil,
+        // A node that has not joined yet does not know which peers to expect.
+        guard self.identity != nil, self.catalog.nodeList[self.settings.id] != nil,
             !liveness.isIsolated(now: now)
         else { return .byFew }
-        return liveness.unheardCount(now: now) == 0 ? .byAll : .byMost
+        return liveness.unresponsiveCount(now: now) == 0 ? .byAll : .byMost
     }
 
     public func status(now: Instant) -> NodeStatus {
@@ -86,7 +86,7 @@ extension Node {
         for case let group? in self.groups.slots
         where (group as? PartitionReplica)?.isSealed != true {
             groups += 1
-            if group.leads(self.turn.peers, now: now) { leading += 1 }
+            if group.isActiveLeader(self.turn.peers, now: now) { leading += 1 }
         }
         return NodeStatus(
             incarnation: self.incarnation,
@@ -95,8 +95,8 @@ extension Node {
             catalogTerm: self.groups[.catalog]?.term.value ?? 0,
             paused: self.turn.peers.pausedRegions,
             pausedTables: self.turn.peers.pausedTables,
-            peers: self.turn.peers.liveness.peers.filter { self.outbox.lists($0.node) }.map {
-                .init(node: $0.node, isConnected: $0.isConnected, silence: now.since($0.heardAt))
+            peers: self.turn.peers.liveness.peers.filter { self.outbox.isMember($0.node) }.map {
+                .init(node: $0.node, isConnected: $0.isConnected, silence: now.since($0.lastContact))
             },
             groups: groups,
             leading: leading,
@@ -106,10 +106,10 @@ extension Node {
                     name: table.name,
                     status: description.keyStatus ?? "\(description.status)".uppercased(),
                     replicas: table.global?.replicas.map(\.region) ?? [self.settings.region],
-                    awaited: self.awaited(by: table),
-                    timeLeft: table.timeLeft(
+                    awaited: self.blockingRegions(of: table),
+                    timeLeft: table.denialTimeLeft(
                         in: self.settings.region,
-                        at: self.turn.clocks.exact,
+                        at: self.turn.clocks.unskewed,
                         self.settings.time
                     ),
                     isInaccessible: table.isInaccessible(in: self.settings.region),
@@ -117,16 +117,15 @@ extension Node {
                 )
             },
             strongTables: self.catalog.tables.compactMap {
-                StrongReport($0, self.catalog, self.groups, self.turn.peers, now: now)
+                StrongTableReport($0, self.catalog, self.groups, self.turn.peers, now: now)
             },
             ring: self.catalog.ownership,
-            greatestStamp: self.greatestStamp
+            latestTimestamp: self.latestTimestamp
         )
     }
 
-    /// Other regions without which the table's replicas do not come to rest, as far as this node
-    /// can tell.
-    private func awaited(by table: TableRecord) -> [RegionID] {
+    /// Returns the regions that block a change to the table's replicas, as far as this node knows.
+    private func blockingRegions(of table: TableRecord) -> [RegionID] {
         let own = self.settings.region
         let peers = self.turn.peers
         guard let global = table.global else { return [] }
@@ -140,22 +139,22 @@ extension Node {
             }
             return others.map(\.region).filter { region in
                 !peers.isReachable(region)
-                    && changing.contains { $0.region == region || $0.sponsor == region }
+                    && changing.contains { $0.region == region || $0.backfillSource == region }
             }
         }
-        let led = self.catalog.writers(of: table.id).compactMap { self.groups[partition: $0.id] }
-            .filter(\.serves)
+        let led = self.catalog.partitionsWithWrites(of: table.id).compactMap { self.groups[partition: $0.id] }
+            .filter(\.isReadyLeader)
         let lacking = others.filter { replica in
             replica.status != .deleting
-                && !led.allSatisfy { $0.hasPassedOnAll(to: replica.region, replica.joined) }
+                && !led.allSatisfy { $0.hasReplicatedAll(to: replica.region, joined: replica.joined) }
         }
         guard lacking.isEmpty else { return lacking.map(\.region) }
-        // One that stays has to hear of the departure.
+        // A remaining region must learn of the departure.
         return others.map(\.region).filter { !peers.isReachable($0) }
     }
 
-    private var greatestStamp: UInt64 {
-        var greatest = self.settings.stampsAreHybrid ? self.turn.clocks.hybrid.last : 0
+    private var latestTimestamp: UInt64 {
+        var greatest = self.settings.usesHybridClock ? self.turn.clocks.hybrid.last : 0
         for group in self.groups.partitions {
             greatest = max(greatest, group?.partition.newest.time ?? 0)
         }

@@ -5,31 +5,31 @@ import Placement
 import Primitives
 import RaftGroups
 
-/// A table or a global index and what it may use, by this node's catalog.
+/// A table or global index and its capacity, according to the local catalog.
 public struct ResourceReport: Sendable {
     public var table: String
     public var index: String?
     public var status: String
-    public var capacity: CapacityInForce
+    public var capacity: EffectiveCapacity
     public var tableClass: TableClass
     public var isGlobal: Bool
-    /// Of the table's stream, or of the last that it had.
+    /// The label of the table's current or most recent stream.
     public var streamLabel: String?
     public var partitionKey: [String]
     public var sortKey: [String]
     public var insightRules: [String]
 }
 
-/// What the partitions that are led here have given to an index that is being added.
-public struct BackfillShare: Sendable {
+/// The part of a new index's backfill that this node's leaders have completed.
+public struct IndexBackfillFraction: Sendable {
     public var table: String
     public var index: String
-    /// Of all keys of the table, by their tokens.
+    /// The backfilled share of the table's token space, in millionths.
     public var millionths: UInt64
 }
 
 extension Catalog {
-    /// Each table with its global indexes behind it.
+    /// Returns a report for each table, followed by those of its global indexes.
     func resourceReports() -> [ResourceReport] {
         self.visibleTables.flatMap { table in
             ([nil] + table.options.globals).compactMap { self.report(table, $0) }
@@ -51,16 +51,17 @@ extension Catalog {
             capacity: capacity,
             tableClass: table.tableClass(in: self.region) ?? .standard,
             isGlobal: table.isGlobal,
-            streamLabel: stream.map { Timestamp.label($0.enabledAt) },
+            streamLabel: stream.map { TimestampFormat.label($0.enabledAt) },
             partitionKey: names(keys.partition),
             sortKey: names(keys.sort),
             insightRules: table.insightRules(of: id)
         )
     }
 
-    /// `progress` is that of the indexes of a partition, if it is led here.
-    func backfillShares(_ progress: (PartitionID) -> [IndexProgress]) -> [BackfillShare] {
-        // Thousands of tables are passed over here: of those without indexes nothing is copied.
+    /// Sums the backfill progress of new indexes; `progress` returns that of a locally led
+    /// partition.
+    func indexBackfillProgress(_ progress: (PartitionID) -> [IndexProgress]) -> [IndexBackfillFraction] {
+        // Iterate by index to avoid copying thousands of tables without indexes.
         let indexed = self.tables.indices.filter {
             !self.tables[$0].options.globals.isEmpty
         }
@@ -70,7 +71,7 @@ extension Catalog {
                     progress(partition.id).first { $0.id == index.id }
                         .map { partition.millionths(upTo: $0.backfilledTo) }
                 }
-                return BackfillShare(
+                return IndexBackfillFraction(
                     table: table.name,
                     index: index.name,
                     millionths: shares.reduce(0, +)

@@ -5,20 +5,20 @@ public import Primitives
 import Raft
 import RaftGroups
 
-/// How far a region is with nodes that come and go, by one node's copy of the catalog.
+/// The rebalancing progress of a region, according to one node's catalog.
 public struct RingStatus: Equatable, Sendable {
     public struct Member: Equatable, Sendable {
         public var node: NodeID
         public var phase: NodePhase
-        /// Of partitions of any kind, by the map.
+        /// The number of replicas of any kind that the map assigns to the node.
         public var replicas: Int
-        /// Partitions that it is the preferred leader of.
+        /// The number of partitions that prefer the node as leader.
         public var preferred: Int
-        /// In the catalog.
+        /// Whether the node is a voter in the catalog group.
         public var votes: Bool
     }
 
-    /// One replica that comes, goes, or takes another's place.
+    /// One replica that is added, removed or replaced.
     public struct Move: Equatable, Sendable {
         public var partition: PartitionID
         public var from: NodeID?
@@ -30,27 +30,27 @@ public struct RingStatus: Equatable, Sendable {
     /// The layout that its catalog has adopted.
     public var adoptedVersion: UInt64
     public var catalogVersion: UInt64
-    /// No other copy of the catalog is later.
+    /// Whether this node leads the catalog, so that its copy is current.
     public var leadsCatalog: Bool
     public var members: [Member]
-    /// Replicas that were filled since the region began, and those that were given up half way.
+    /// The moves completed since the region was created; `movesUndone` counts cancelled ones.
     public var movesDone: UInt64
     public var movesUndone: UInt64
-    public var underWay: [Move]
-    /// Replicas that the ring wants and the map lacks, those under way too.
+    public var inFlight: [Move]
+    /// The number of moves still needed, including those in flight.
     public var movesLeft: Int
-    /// Partitions and the catalog's votes are where the ring wants them, preferred leaders even.
-    public var isAtRest: Bool
-    /// Nodes that something waits for, and that this one does not hear.
+    /// Whether replicas and catalog voters match the ring, and preferred leaders are spread evenly.
+    public var isBalanced: Bool
+    /// The unresponsive nodes that block progress.
     public var waitsFor: [NodeID]
-    /// By this process, to fill replicas that move.
+    /// The bytes that this process has sent to moving replicas.
     public var bytesSent: UInt64
     public var bytesReceived: UInt64
     /// Partitions that serve clients and are led here.
     public var leads: Int
     /// Partitions that are led here, and whose preferred leader is another.
     public var leadsForOthers: Int
-    /// No group counts on this node, and it has erased its partitions.
+    /// Whether the node is drained and has erased its partitions.
     public var mayStop: Bool
 }
 
@@ -63,37 +63,37 @@ extension Node {
     }
 
     public func ringStatus(now: Instant) -> RingStatus {
-        let roster = self.catalog.roster
-        let lacking = (roster.isAtRest ? [] : self.catalog.misplaced).flatMap { partition, wanted in
+        let nodeList = self.catalog.nodeList
+        let lacking = (nodeList.isBalanced ? [] : self.catalog.misplaced).flatMap { partition, wanted in
             wanted.filter { !partition.isReplicated(on: $0) }
         }
-        var awaited = Set(lacking + roster.entries.filter { $0.phase == .joining }.map(\.node))
-        awaited.formUnion(self.catalog.moves.underWay.flatMap { $0.target.map(\.node) })
+        var awaited = Set(lacking + nodeList.entries.filter { $0.phase == .joining }.map(\.node))
+        awaited.formUnion(self.catalog.moves.inFlight.flatMap { $0.target.map(\.node) })
         let voters = self.groups[.catalog]?.members.voters.map(\.node) ?? []
-        if !roster.isAtRest { awaited.formUnion(roster.voters.filter { !voters.contains($0) }) }
+        if !nodeList.isBalanced { awaited.formUnion(nodeList.voters.filter { !voters.contains($0) }) }
         let hosted = self.groups.partitions.compactMap { $0 }
         return RingStatus(
             layoutVersion: self.settings.layout.version,
-            adoptedVersion: roster.layoutVersion,
+            adoptedVersion: nodeList.layoutVersion,
             catalogVersion: self.catalog.version,
             leadsCatalog: self.leadsCatalog(now: now),
             members: self.ringMembers(voters: voters),
             movesDone: self.catalog.moves.done,
             movesUndone: self.catalog.moves.undone,
-            underWay: self.catalog.moves.underWay.flatMap { self.replicaMoves(of: $0) },
+            inFlight: self.catalog.moves.inFlight.flatMap { self.replicaMoves(of: $0) },
             movesLeft: lacking.count,
-            isAtRest: roster.isAtRest,
-            waitsFor: self.turn.peers.liveness.silentNodes(for: NodeTiming.silence, now: now)
+            isBalanced: nodeList.isBalanced,
+            waitsFor: self.turn.peers.liveness.unresponsiveNodes(for: NodeTiming.failureTimeout, now: now)
                 .filter(awaited.contains),
-            bytesSent: self.moving.traffic.bytesSent,
-            bytesReceived: self.moving.traffic.bytesReceived,
+            bytesSent: self.rebalancer.traffic.bytesSent,
+            bytesReceived: self.rebalancer.traffic.bytesReceived,
             leads: hosted.count {
-                self.catalog.map.serves($0.id) && $0.leadsAlone(self.turn.peers, now: now)
+                self.catalog.map.serves($0.id) && $0.hasLeaderLease(self.turn.peers, now: now)
             },
             leadsForOthers: hosted.count { group in
-                group.isLeader && self.catalog.place(of: group.id)?.preferredLeader != group.replica
+                group.isLeader && self.catalog.placement(of: group.id)?.preferredLeader != group.replica
             },
-            mayStop: roster[self.settings.id]?.phase == .drained
+            mayStop: nodeList[self.settings.id]?.phase == .drained
                 && self.turn.storage.journal.groups.allSatisfy { $0 == .catalog }
         )
     }
@@ -104,10 +104,10 @@ extension Node {
         for (partition, _) in self.catalog.placed {
             for replica in partition.replicas { replicas[replica.node, default: 0] += 1 }
         }
-        for partition in self.catalog.homes.flatMap(self.catalog.partitions(of:)) {
+        for partition in self.catalog.tableAndIndexIDs.flatMap(self.catalog.partitions(of:)) {
             preferred[partition.preferredLeader.node, default: 0] += 1
         }
-        return self.catalog.roster.entries.map { entry in
+        return self.catalog.nodeList.entries.map { entry in
             RingStatus.Member(
                 node: entry.node,
                 phase: entry.phase,
@@ -119,14 +119,14 @@ extension Node {
     }
 
     private func replicaMoves(of move: Move) -> [RingStatus.Move] {
-        let holders = self.catalog.place(of: move.partition).map(self.catalog.holders) ?? []
+        let holders = self.catalog.placement(of: move.partition).map(self.catalog.allReplicas) ?? []
         let going = holders.filter { !move.target.contains($0) }.map(\.node)
         let coming = move.arriving.map(\.node)
-        return (0..<max(going.count, coming.count)).map { place in
+        return (0..<max(going.count, coming.count)).map { index in
             .init(
                 partition: move.partition,
-                from: going.dropFirst(place).first,
-                to: coming.dropFirst(place).first
+                from: going.dropFirst(index).first,
+                to: coming.dropFirst(index).first
             )
         }
     }

@@ -5,40 +5,40 @@ import Placement
 public import Primitives
 import RaftGroups
 
-/// A stream of this region, as far as its partitions are led here.
+/// The state of a stream in the partitions that this node leads.
 public struct StreamReport: Sendable {
     public struct Part: Sendable {
         public var partition: PartitionID
         public var range: KeyRange
-        /// It was split or merged: it keeps its shards, and opens none.
+        /// Whether the partition was split or merged; it keeps its shards but opens no new ones.
         public var isClosed: Bool
-        /// Its oldest shard goes on from one of its parent.
+        /// Whether the oldest shard continues a shard of the parent partition.
         public var followsParent: Bool
-        /// The log entry that opened the shard which takes changes in.
+        /// The log index at which the open shard starts.
         public var open: UInt64?
-        /// Nil when no shard of the stream is left.
+        /// The creation time of the oldest retained shard, or nil if none is left.
         public var keptSince: WallTime?
         public var bytes: UInt64
-        /// With more than this the partition forgets its oldest shards.
+        /// The size above which the partition trims its oldest shards.
         public var bytesMax: UInt64
-        /// It had to, before their time.
-        public var isShortened: Bool
+        /// Whether the size limit trimmed shards before their retention period ended.
+        public var wasTrimmedEarly: Bool
     }
 
     public var table: String
     /// The table was deleted.
     public var isSealed: Bool
     public var stream: StreamDescription
-    /// It shows what changes now.
-    public var isOn: Bool
-    /// Those that serve, and those that are retired.
+    /// Whether the stream still receives changes.
+    public var isEnabled: Bool
+    /// The number of serving partitions.
     public var partitionCount: Int
     public var retiredCount: Int
     public var parts: [Part]
 }
 
 extension Node {
-    /// All that can be read, with what this node knows alone.
+    /// Returns a report for each readable stream, from this node's state only.
     public func streamReports(now: Instant) -> [StreamReport] {
         (self.catalog.sealedTables + self.catalog.tables).flatMap { table in
             table.streams(at: self.turn.wall, keptFor: self.settings.shards.keptFor).map { stream in
@@ -46,23 +46,23 @@ extension Node {
                     table: table.name,
                     isSealed: self.catalog.table(table.id) == nil,
                     stream: stream,
-                    isOn: stream == table.settings.stream,
+                    isEnabled: stream == table.settings.stream,
                     partitionCount: self.catalog.partitions(of: table.id).count,
-                    retiredCount: self.catalog.lineage.retired.count { $0.home == table.id },
-                    parts: self.catalog.writers(of: table.id).compactMap { partition in
-                        self.part(of: StreamID(stream.enabledAt), partition.id, now: now)
+                    retiredCount: self.catalog.lineage.retired.count { $0.table == table.id },
+                    parts: self.catalog.partitionsWithWrites(of: table.id).compactMap { partition in
+                        self.streamReportPart(of: StreamID(stream.enabledAt), partition.id, now: now)
                     }
                 )
             }
         }
     }
 
-    private func part(
+    private func streamReportPart(
         of stream: StreamID,
         _ id: PartitionID,
         now: Instant
     ) -> StreamReport.Part? {
-        guard let group = self.groups[partition: id], group.leadsAlone(self.turn.peers, now: now)
+        guard let group = self.groups[partition: id], group.hasLeaderLease(self.turn.peers, now: now)
         else { return nil }
         let partition = group.partition
         let shards = partition.streams.all
@@ -75,15 +75,15 @@ extension Node {
             partition: id,
             range: partition.range,
             isClosed: partition.stage == .closed,
-            followsParent: own.first?.strands[0].parentPartition != nil,
+            followsParent: own.first?.subShards[0].parentPartition != nil,
             open: own.last.flatMap { $0.end == nil ? $0.start : nil },
             keptSince: own.first?.openedAt,
             bytes: partition.shardBytes(of: stream),
-            // What is closed grows no more, and leaves the rest of the room to others.
+            // A closed partition no longer grows, and leaves its remaining budget to others.
             bytesMax: partition.stage == .closed
                 ? partition.shardBytes(of: stream) : self.turn.settings.shards.bytesMax,
-            // Only the oldest stream that is kept can have lost anything, or one that has lost all.
-            isShortened: isShortened == true && (own.isEmpty || shards.first?.stream == stream)
+            // Trimming affects only the oldest retained stream and streams with no shards left.
+            wasTrimmedEarly: isShortened == true && (own.isEmpty || shards.first?.stream == stream)
         )
     }
 }

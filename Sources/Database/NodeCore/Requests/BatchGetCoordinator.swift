@@ -5,7 +5,7 @@ import Expressions
 import Placement
 import Primitives
 
-/// A BatchGetItem under way: reads keys of several tables and partitions.
+/// Executes a BatchGetItem across tables and partitions.
 struct BatchGetCoordinator {
     struct Part {
         var table: Int
@@ -15,32 +15,32 @@ struct BatchGetCoordinator {
         var positions: [Int]
         var keys: [[UInt8]]
         var state = PartState.stalled
-        /// So many were read, from the first.
+        /// The number of leading keys that have been read.
         var readCount = 0
     }
 
     let origin: Origin
     let request: BatchGetItemRequest
     var plans: [BatchGetPlan]
-    /// Until then parts look for somebody who can read them.
+    /// The deadline for finding a replica for each part.
     let deadline: Instant
     var parts: [Part]
     /// Packed items by table and position.
     var found: [[[UInt8]?]]
-    /// Of the items that were found, as DynamoDB counts them.
+    /// The size of the items found, as DynamoDB counts it.
     var bytes = 0
     /// One of its tables was deleted since it began.
     var hasLostTable = false
-    /// One of its partitions was split or merged since.
+    /// Whether one of the partitions was split or merged since the request started.
     var isOutdated = false
     /// Why a part had no capacity.
     var throttle: Throttle?
 
-    mutating func next(_ catalog: Catalog, now: Instant) -> [Coordinator.Work] {
+    mutating func nextWork(_ catalog: Catalog, now: Instant) -> [Coordinator.Work] {
         var work: [Coordinator.Work] = []
         for index in self.parts.indices where self.parts[index].state == .stalled {
             let part = self.parts[index]
-            guard !catalog.isSucceeded(part.partition, in: part.tableID) else {
+            guard !catalog.isReplacedByChildren(part.partition, in: part.tableID) else {
                 self.isOutdated = true
                 return []
             }
@@ -58,14 +58,14 @@ struct BatchGetCoordinator {
         return work
     }
 
-    mutating func take(_ result: WorkResult, _ index: Int) -> Bool {
+    mutating func handleResult(_ result: WorkResult, of index: Int) -> Bool {
         self.parts[index].state = .done
         switch result {
         case .items(let images):
-            self.take(images, index)
-            // A partition gives a megabyte at a time, until there are enough for an answer.
-            let isWhole = self.parts[index].readCount == self.parts[index].positions.count
-            if !isWhole, !images.isEmpty, self.bytes < NodeLimits.batchBytes {
+            self.addItems(images, of: index)
+            // A partition returns one megabyte at a time; continue until the response is full.
+            let isComplete = self.parts[index].readCount == self.parts[index].positions.count
+            if !isComplete, !images.isEmpty, self.bytes < NodeLimits.batchBytes {
                 self.parts[index].state = .stalled
             }
             return true
@@ -80,7 +80,7 @@ struct BatchGetCoordinator {
         }
     }
 
-    private mutating func take(_ images: [[UInt8]?], _ index: Int) {
+    private mutating func addItems(_ images: [[UInt8]?], of index: Int) {
         let part = self.parts[index]
         for (position, image) in zip(part.positions.dropFirst(part.readCount), images) {
             self.found[part.table][position] = image
@@ -89,23 +89,23 @@ struct BatchGetCoordinator {
         self.parts[index].readCount = min(part.readCount + images.count, part.positions.count)
     }
 
-    var answer: Answer? {
+    var response: OperationOutcome? {
         if self.isOutdated { return .notLeader(hint: nil) }
         guard self.parts.allSatisfy({ $0.state == .done }) else { return nil }
         guard self.parts.contains(where: { $0.readCount > 0 }) else {
             if let throttle { return .failure(ServiceError(throttle)) }
             return .failure(self.hasLostTable ? .requestedResourceNotFound : .internalServer)
         }
-        return .success(.batchGetItem(self.response()), nil)
+        return .success(.batchGetItem(self.makeResponse()), nil)
     }
 
-    /// The answer; what does not fit into 16 MB, or could not be read, is left to the client.
-    private func response() -> BatchGetItemResponse {
+    /// Builds the response; keys that were not read or exceed 16 MB are returned as unprocessed.
+    private func makeResponse() -> BatchGetItemResponse {
         var results: [BatchGetResult] = []
         var unprocessed: [BatchGetTable] = []
         var consumed: [ConsumedCapacity] = []
         var bytes = 0
-        var text = TextBudget(itemBytes: self.bytes)
+        var text = ResponseSizeBudget(itemBytes: self.bytes)
         for (index, share) in self.request.tables.enumerated() {
             var items: [Item] = []
             var left: [Item] = []
@@ -117,7 +117,7 @@ struct BatchGetCoordinator {
                 let size = found?.size ?? 0
                 let shown = found.map { self.plans[index].projection?.apply(to: $0) ?? $0 }
                 guard !unread.contains(position), bytes + size <= NodeLimits.batchBytes,
-                    text.takes(shown)
+                    text.admit(shown)
                 else {
                     left.append(share.keys[position])
                     continue

@@ -5,24 +5,24 @@ import PartitionStore
 import Placement
 import Primitives
 
-/// A BatchWriteItem under way: what each partition is to write is a part of it.
+/// Executes a BatchWriteItem as one part per partition.
 ///
-/// Clients send again what they are told is unprocessed, perhaps behind somebody's newer write. So
-/// that word is kept for what is in no log and never will be. A part whose answer is lost may be
-/// applied at any later time: then the whole request ends with an internal error, as a single write
-/// does.
+/// Clients resend unprocessed writes, possibly after another client's newer write. A write is
+/// therefore reported as unprocessed only if it is in no log and never will be. A part whose
+/// response is lost may still be applied, so it fails the whole request with an internal error, as
+/// a single write would.
 struct BatchWriteCoordinator {
-    /// What is known of a part.
+    /// The state of a part.
     enum Progress: Equatable {
-        /// In no log; to be sent to a leader.
+        /// The part is in no log and must be sent to a leader.
         case unsent
-        /// A leader has it and has not answered.
+        /// The part was sent to a leader, which has not responded.
         case sent
         /// Applied.
         case done
-        /// The first so many writes are applied; the others are in no log and never will be.
-        case refused(after: Int)
-        /// Its leader fell silent, or lost its leadership: it may be applied later, or never.
+        /// The first `after` writes were applied; the rest are in no log and never will be.
+        case rejected(after: Int)
+        /// The leader stopped responding or lost leadership, so the part may still be applied.
         case unknown
     }
 
@@ -36,22 +36,22 @@ struct BatchWriteCoordinator {
         var positions: [Int]
         var writes: [RecordWrite]
         fileprivate(set) var progress = Progress.unsent
-        /// Of each applied write, when the request asked.
+        /// The cost of each applied write, if the client requested it.
         fileprivate(set) var costs: [WriteCost] = []
     }
 
     let origin: Origin
     let request: BatchWriteItemRequest
-    /// Until then parts look for a leader.
+    /// The deadline for finding a leader for each part.
     let deadline: Instant
     private(set) var parts: [Part]
-    /// What the client is told once nothing is open, if a part was refused for good.
-    private var refusal: ServiceError?
+    /// A part's permanent error, which the client receives once all parts have finished.
+    private var rejection: ServiceError?
     /// Why a part had no capacity.
     private var throttle: Throttle?
-    /// A leader took parts in, or would have but for a transaction.
-    private var isHeard = false
-    /// The part to begin with: one that finds no leader must not hold the others back for ever.
+    /// Whether a leader accepted any part, or rejected it only because of a transaction.
+    private var reachedLeader = false
+    /// The part to send first, rotated so that a part without a leader cannot starve the others.
     private var first = 0
     /// One of its tables has ceased to serve since it began.
     private var hasLostTable = false
@@ -67,17 +67,17 @@ struct BatchWriteCoordinator {
 
     // MARK: Progress
 
-    mutating func sent(_ part: Int) {
+    mutating func markSent(_ part: Int) {
         precondition(self.parts[part].progress == .unsent, "a part is with one leader at a time")
         self.parts[part].progress = .sent
     }
 
-    /// What is in no log yet, for its leaders; refused when none was found in time.
+    /// Returns the unsent parts, and rejects those that found no leader in time.
     ///
-    /// Of a long batch some parts wait until others are done: all at once they would lie before the
-    /// greetings on the streams between nodes, and leaders would be given up in the middle of them.
-    mutating func next(_ catalog: Catalog, now: Instant) -> [Coordinator.Work] {
-        self.regroup(catalog)
+    /// A large batch is sent in stages. Sent all at once, it would delay heartbeats on the same
+    /// connections and trigger elections.
+    mutating func nextWork(_ catalog: Catalog, now: Instant) -> [Coordinator.Work] {
+        self.reassignToChildren(catalog)
         var work: [Coordinator.Work] = []
         var bytes = self.parts.reduce(0) { $0 + ($1.progress == .sent ? $1.bytes : 0) }
         var held: Int?
@@ -91,7 +91,7 @@ struct BatchWriteCoordinator {
             guard self.deadline > now, serves,
                 let partition = catalog.map.partition(part.partition)
             else {
-                self.parts[index].progress = .refused(after: 0)
+                self.parts[index].progress = .rejected(after: 0)
                 continue
             }
             guard bytes < NodeLimits.batchWriteBytes else {
@@ -102,82 +102,82 @@ struct BatchWriteCoordinator {
             let writes = PartitionWork.write(
                 table: part.tableID,
                 part.writes,
-                isCounted: self.request.isCounted
+                isCounted: self.request.reportsMetrics
             )
-            // As long as a single write that was handed over; the search for a leader is over.
-            let deadline = now + NodeLimits.forwardPatience
+            // Once sent, a part has the same timeout as a forwarded single write.
+            let deadline = now + NodeLimits.forwardTimeout
             work.append(.init(index, partition, writes, until: deadline))
         }
         return work
     }
 
-    /// What was meant for a partition that has been split or merged since goes to its heirs.
-    private mutating func regroup(_ catalog: Catalog) {
+    /// Reassigns the unsent writes of split or merged partitions to their children.
+    private mutating func reassignToChildren(_ catalog: Catalog) {
         for index in self.parts.indices where self.parts[index].progress == .unsent {
             let part = self.parts[index]
-            guard catalog.isSucceeded(part.partition, in: part.tableID) else { continue }
+            guard catalog.isReplacedByChildren(part.partition, in: part.tableID) else { continue }
             var blank = part
             (blank.positions, blank.writes) = ([], [])
-            var heirs: [Part] = []
+            var children: [Part] = []
             for (position, write) in zip(part.positions, part.writes) {
                 blank.partition = catalog.map.partition(of: part.tableID, holding: write.key)!.id
-                let place = heirs.firstIndex { $0.partition == blank.partition } ?? heirs.count
-                if place == heirs.count { heirs.append(blank) }
-                heirs[place].positions.append(position)
-                heirs[place].writes.append(write)
+                let slot = children.firstIndex { $0.partition == blank.partition } ?? children.count
+                if slot == children.count { children.append(blank) }
+                children[slot].positions.append(position)
+                children[slot].writes.append(write)
             }
-            self.parts[index] = heirs[0]
-            self.parts += heirs.dropFirst()
+            self.parts[index] = children[0]
+            self.parts += children.dropFirst()
         }
     }
 
-    /// What became of a part that was sent.
-    mutating func take(_ result: WorkResult, of part: Int, _ bug: Bug? = nil) {
+    /// Records the result of a part that was sent.
+    mutating func handleResult(_ result: WorkResult, of part: Int, _ bug: Bug? = nil) {
         precondition(self.parts[part].progress == .sent, "an answer that nobody waits for")
         switch result {
         case .written(let count, let costs):
-            self.isHeard = true
-            let isWhole = count >= self.parts[part].writes.count
-            self.parts[part].progress = isWhole ? .done : .refused(after: count)
+            self.reachedLeader = true
+            let isComplete = count >= self.parts[part].writes.count
+            self.parts[part].progress = isComplete ? .done : .rejected(after: count)
             self.parts[part].costs = costs
         case .notLeader: self.parts[part].progress = .unsent
-        case .failed: self.parts[part].progress = .refused(after: 0)
+        case .failed: self.parts[part].progress = .rejected(after: 0)
         case .throttled(let throttle):
-            self.parts[part].progress = .refused(after: 0)
+            self.parts[part].progress = .rejected(after: 0)
             self.throttle = throttle
         case .collectionTooLarge:
-            self.parts[part].progress = .refused(after: 0)
-            self.refusal = .collectionTooLarge
+            self.parts[part].progress = .rejected(after: 0)
+            self.rejection = .collectionTooLarge
         case .unknown where bug == .unprocessedThoughSent:
-            self.parts[part].progress = .refused(after: 0)
+            self.parts[part].progress = .rejected(after: 0)
         case .unknown where bug == .batchPartRepeated: self.parts[part].progress = .unsent
-        // Nobody answers a write with what was read.
+        // A read result is not a valid response to a write.
         case .unknown, .items, .page, .transaction, .shards: self.parts[part].progress = .unknown
         }
     }
 
-    // MARK: The answer
+    // MARK: The response
 
-    /// Nil while it depends on parts that are open.
-    var answer: Answer? {
-        // Whatever becomes of the others, this one stays unknown.
+    /// The client's response, or nil while it depends on unfinished parts.
+    var response: OperationOutcome? {
+        // One unknown part decides the outcome, regardless of the others.
         if self.parts.contains(where: { $0.progress == .unknown }) {
             return .failure(.internalServer)
         }
         guard !self.parts.contains(where: { $0.progress == .unsent || $0.progress == .sent }) else {
             return nil
         }
-        if let refusal = self.refusal { return .failure(refusal) }
-        if let throttle, self.parts.allSatisfy({ $0.progress == .refused(after: 0) }) {
+        if let rejection = self.rejection { return .failure(rejection) }
+        if let throttle, self.parts.allSatisfy({ $0.progress == .rejected(after: 0) }) {
             return .failure(ServiceError(throttle))
         }
-        if !self.isHeard {
+        if !self.reachedLeader {
             return .failure(self.hasLostTable ? .requestedResourceNotFound : .internalServer)
         }
-        return .success(.batchWriteItem(self.response), nil)
+        return .success(.batchWriteItem(self.batchResponse), nil)
     }
 
-    private var response: BatchWriteItemResponse {
+    private var batchResponse: BatchWriteItemResponse {
         var response = BatchWriteItemResponse()
         for (index, share) in self.request.tables.enumerated() {
             let own = self.parts.filter { $0.table == index }
@@ -188,7 +188,7 @@ struct BatchWriteCoordinator {
                 )
             }
             let costs = own.flatMap(\.costs)
-            if let capacity = Capacity.written(
+            if let capacity = Capacity.consumedByWrite(
                 self.request.returnConsumedCapacity,
                 table: share.table,
                 halfUnits: 2 * costs.reduce(0) { $0 + $1.units },
@@ -215,7 +215,7 @@ struct BatchWriteCoordinator {
                     case .put(let item): item
                     case .delete(let key): key
                     }
-                sizes.note(bytes, of: item.projected([part.partitionKey]))
+                sizes.setSize(bytes, of: item.projected([part.partitionKey]))
             }
         }
         return sizes
@@ -225,16 +225,16 @@ struct BatchWriteCoordinator {
 extension BatchWriteCoordinator.Part {
     fileprivate var bytes: Int { self.writes.reduce(0) { $0 + ($1.image?.count ?? 0) } }
 
-    /// The positions of what is in no log.
+    /// The positions of the writes that were never proposed.
     fileprivate var unprocessed: ArraySlice<Int> {
-        guard case .refused(let after) = self.progress else { return [] }
+        guard case .rejected(let after) = self.progress else { return [] }
         return self.positions.dropFirst(after)
     }
 }
 
 extension [ItemCollectionSize] {
-    /// Adds the size of an item collection, or makes it the latest.
-    mutating func note(_ bytes: UInt64, of partitionKey: Item) {
+    /// Adds or replaces the size of an item collection.
+    mutating func setSize(_ bytes: UInt64, of partitionKey: Item) {
         let size = ItemCollectionSize(key: partitionKey, bytes: bytes)
         if let known = self.firstIndex(where: { $0.key == partitionKey }) {
             self[known] = size

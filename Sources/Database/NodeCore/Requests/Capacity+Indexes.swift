@@ -3,16 +3,16 @@ import DynamoAPI
 import PartitionStore
 
 extension Capacity {
-    /// What a write takes in the table and in indexes.
-    static func written(
-        _ asked: ReturnConsumedCapacity,
+    /// Returns the capacity that a write consumed in its table and indexes.
+    static func consumedByWrite(
+        _ mode: ReturnConsumedCapacity,
         table: String,
         halfUnits: Int,
         _ indexes: [IndexUnits]
     ) -> ConsumedCapacity? {
         let all = indexes.reduce(halfUnits) { $0 + 2 * $1.units }
-        guard var consumed = self.consumed(asked, table: table, halfUnits: all) else { return nil }
-        guard asked == .indexes, !indexes.isEmpty else { return consumed }
+        guard var consumed = self.consumed(mode, table: table, halfUnits: all) else { return nil }
+        guard mode == .indexes, !indexes.isEmpty else { return consumed }
         consumed.tableHalfUnits = halfUnits
         for index in indexes {
             let share = IndexCapacity(index: index.index, halfUnits: 2 * index.units)
@@ -27,32 +27,33 @@ extension Capacity {
         return consumed
     }
 
-    /// Of a page, with the blocks of items that were read for the entries of a local index.
+    /// Returns the cost of a page, including the base items fetched for a local index.
     static func readHalfUnits(bytes: Int, fetchedBlocks: Int, isConsistent: Bool) -> Int {
         self.readHalfUnits(bytes: bytes, isConsistent: isConsistent)
             + fetchedBlocks * (isConsistent ? 2 : 1)
     }
 
-    /// What reading an index takes: its entries, and the items that were read for a local one.
+    /// Returns the capacity that a page consumed, including the base items fetched for a local
+    /// index.
     static func consumed(
-        _ asked: ReturnConsumedCapacity,
+        _ mode: ReturnConsumedCapacity,
         table: String,
-        _ view: ReadView,
+        _ view: ReadTarget,
         bytes: Int,
         fetchedBlocks: Int = 0,
         isConsistent: Bool
     ) -> ConsumedCapacity? {
         let halfUnits = self.readHalfUnits(bytes: bytes, isConsistent: isConsistent)
         guard let index = view.index?.definition else {
-            return self.consumed(asked, table: table, halfUnits: halfUnits)
+            return self.consumed(mode, table: table, halfUnits: halfUnits)
         }
         let all = self.readHalfUnits(
             bytes: bytes,
             fetchedBlocks: fetchedBlocks,
             isConsistent: isConsistent
         )
-        guard var consumed = self.consumed(asked, table: table, halfUnits: all) else { return nil }
-        guard asked == .indexes else { return consumed }
+        guard var consumed = self.consumed(mode, table: table, halfUnits: all) else { return nil }
+        guard mode == .indexes else { return consumed }
         consumed.tableHalfUnits = all - halfUnits
         let own = IndexCapacity(index: index.name, halfUnits: halfUnits)
         if view.isGlobal { consumed.globals = [own] } else { consumed.locals = [own] }

@@ -6,11 +6,11 @@ import Placement
 public import Primitives
 public import RaftGroups
 
-/// An operation that spans partitions, while its parts are under way.
+/// The state of an operation that spans partitions.
 ///
-/// One shape for all: it names the parts that nobody does yet (`next`), takes in what became of
-/// each (`take`), and says what the client is told once that is known (`answer`). Its node finds
-/// who leads a partition, here or elsewhere, and tries again where it finds nobody.
+/// Every coordinator lists its unsent parts (`nextWork`), records their results (`handleResult`),
+/// and eventually produces the client's `response`. The node routes each part to a replica and
+/// retries the parts that find none.
 enum Coordinator {
     case scan(ScanCoordinator)
     case search(SearchCoordinator)
@@ -18,15 +18,15 @@ enum Coordinator {
     case batchWrite(BatchWriteCoordinator)
     case transactGet(TransactGetCoordinator)
     case transactWrite(TransactWriteCoordinator)
-    case stream(StreamCoordinator)
-    /// No client's.
-    case upkeep(TransactionUpkeep)
+    case stream(DescribeStreamCoordinator)
+    /// Background transaction recovery or cleanup, which has no client.
+    case recovery(TransactionRecovery)
 
     struct Work {
         var part: Int
         var partition: PlacedPartition
         var work: PartitionWork
-        /// When whoever was asked has taken too long.
+        /// The time at which the call times out.
         var deadline: Instant
 
         init(_ part: Int, _ partition: PlacedPartition, _ work: PartitionWork, until: Instant) {
@@ -37,7 +37,7 @@ enum Coordinator {
         }
     }
 
-    /// Nil when nobody waits for an answer.
+    /// The recipient of the response, or nil for background work.
     var origin: Origin? {
         switch self {
         case .scan(let scan): scan.origin
@@ -47,15 +47,15 @@ enum Coordinator {
         case .transactGet(let transaction): transaction.origin
         case .transactWrite(let transaction): transaction.origin
         case .stream(let stream): stream.origin
-        case .upkeep: nil
+        case .recovery: nil
         }
     }
 
-    /// Carrying out a part twice changes nothing.
-    var isReading: Bool {
+    /// Whether the parts only read, and are therefore safe to retry.
+    var isReadOnly: Bool {
         switch self {
         case .scan, .search, .batchGet, .transactGet, .stream: true
-        case .batchWrite, .transactWrite, .upkeep: false
+        case .batchWrite, .transactWrite, .recovery: false
         }
     }
 
@@ -69,87 +69,86 @@ enum Coordinator {
         case .transactGet(let transaction): transaction.isStalled
         case .transactWrite(let transaction): transaction.isStalled
         case .stream(let stream): stream.isStalled
-        case .upkeep(let upkeep): upkeep.isStalled
+        case .recovery(let recovery): recovery.isStalled
         }
     }
 
-    /// What is to begin anew, and until when, once the answer is that it met a partition that was
-    /// split or merged.
+    /// The operation to restart, and its deadline, if it reached a split or merged partition.
     ///
-    /// Nothing of it has happened.
-    var repetition: (operation: Operation, deadline: Instant)? {
+    /// The failed attempt had no effect.
+    var retryRequest: (operation: Operation, deadline: Instant)? {
         switch self {
         case .batchGet(let batch): (.batchGetItem(batch.request), batch.deadline)
         case .transactGet(let get): (.transactGetItems(get.request), get.deadline)
         case .transactWrite(let write): (.transactWriteItems(write.request), write.deadline)
-        case .scan, .search, .batchWrite, .stream, .upkeep: nil
+        case .scan, .search, .batchWrite, .stream, .recovery: nil
         }
     }
 
-    /// Nil while it depends on parts that are open.
-    var answer: Answer? {
+    /// The client's response, or nil while it depends on unfinished parts.
+    var response: OperationOutcome? {
         switch self {
-        case .scan(let scan): scan.answer
-        case .search(let search): search.answer
-        case .batchGet(let batch): batch.answer
-        case .batchWrite(let batch): batch.answer
-        case .transactGet(let transaction): transaction.answer
-        case .transactWrite(let transaction): transaction.answer
-        case .stream(let stream): stream.answer
-        case .upkeep: nil
+        case .scan(let scan): scan.response
+        case .search(let search): search.response
+        case .batchGet(let batch): batch.response
+        case .batchWrite(let batch): batch.response
+        case .transactGet(let transaction): transaction.response
+        case .transactWrite(let transaction): transaction.response
+        case .stream(let stream): stream.response
+        case .recovery: nil
         }
     }
 
-    /// What its answer says that it took, and no partition was charged.
-    var bill: [Charge] {
+    /// The consumed capacity that no partition has charged yet.
+    var charges: [CapacityCharge] {
         switch self {
-        case .scan(let scan): scan.bill
-        case .transactWrite(let transaction): transaction.bill
-        case .transactGet(let transaction): transaction.bill
-        case .search, .batchGet, .batchWrite, .stream, .upkeep: []
+        case .scan(let scan): scan.charges
+        case .transactWrite(let transaction): transaction.charges
+        case .transactGet(let transaction): transaction.charges
+        case .search, .batchGet, .batchWrite, .stream, .recovery: []
         }
     }
 
     var isOver: Bool {
         switch self {
-        case .upkeep(let upkeep): upkeep.isOver
+        case .recovery(let recovery): recovery.isOver
         case .search(let search): search.isOver
-        default: self.answer != nil
+        default: self.response != nil
         }
     }
 
-    /// The parts that nobody does yet; those whose time is up are given up.
-    mutating func next(_ catalog: Catalog, now: Instant) -> [Work] {
+    /// Returns the parts to send now, and fails those past their deadline.
+    mutating func nextWork(_ catalog: Catalog, now: Instant) -> [Work] {
         switch consume self {
         case .scan(var scan):
             defer { self = .scan(scan) }
-            return scan.next(catalog, now: now)
+            return scan.nextWork(catalog, now: now)
         case .search(var search):
             defer { self = .search(search) }
-            return search.next(catalog, now: now)
+            return search.nextWork(catalog, now: now)
         case .batchGet(var batch):
             defer { self = .batchGet(batch) }
-            return batch.next(catalog, now: now)
+            return batch.nextWork(catalog, now: now)
         case .batchWrite(var batch):
             defer { self = .batchWrite(batch) }
-            return batch.next(catalog, now: now)
+            return batch.nextWork(catalog, now: now)
         case .transactGet(var transaction):
             defer { self = .transactGet(transaction) }
-            return transaction.next(catalog, now: now)
+            return transaction.nextWork(catalog, now: now)
         case .transactWrite(var transaction):
             defer { self = .transactWrite(transaction) }
-            return transaction.next(catalog, now: now)
+            return transaction.nextWork(catalog, now: now)
         case .stream(var stream):
             defer { self = .stream(stream) }
-            return stream.next(catalog, now: now)
-        case .upkeep(var upkeep):
-            defer { self = .upkeep(upkeep) }
-            return upkeep.next(catalog, now: now)
+            return stream.nextWork(catalog, now: now)
+        case .recovery(var recovery):
+            defer { self = .recovery(recovery) }
+            return recovery.nextWork(catalog, now: now)
         }
     }
 
-    /// A part is on its way to a node.
-    mutating func sent(_ part: Int) {
+    /// Records that a part was sent to a replica.
+    mutating func markSent(_ part: Int) {
         switch consume self {
         case .scan(var scan):
             scan.progress = .waiting
@@ -161,27 +160,25 @@ enum Coordinator {
             batch.parts[part].state = .waiting
             self = .batchGet(batch)
         case .batchWrite(var batch):
-            batch.sent(part)
+            batch.markSent(part)
             self = .batchWrite(batch)
         case .transactGet(var transaction):
-            transaction.sent(part)
+            transaction.markSent(part)
             self = .transactGet(transaction)
         case .transactWrite(var transaction):
-            transaction.sent(part)
+            transaction.markSent(part)
             self = .transactWrite(transaction)
         case .stream(var stream):
-            stream.sent(part)
+            stream.markSent(part)
             self = .stream(stream)
-        case .upkeep(var upkeep):
-            upkeep.sent(part)
-            self = .upkeep(upkeep)
+        case .recovery(var recovery):
+            recovery.markSent(part)
+            self = .recovery(recovery)
         }
     }
 
-    /// What became of a part that was sent.
-    ///
-    /// - Returns: whether it is worth while to ask for the next ones at once.
-    mutating func take(
+    /// Records a part's result, and returns whether more parts may be ready to send.
+    mutating func handleResult(
         _ result: WorkResult,
         of part: Int,
         _ catalog: Catalog,
@@ -190,129 +187,128 @@ enum Coordinator {
         switch consume self {
         case .scan(var scan):
             defer { self = .scan(scan) }
-            return scan.take(result, catalog, bug)
+            return scan.handleResult(result, catalog, bug)
         case .search(var search):
             defer { self = .search(search) }
-            return search.take(result, catalog)
+            return search.handleResult(result, catalog)
         case .batchGet(var batch):
             defer { self = .batchGet(batch) }
-            return batch.take(result, part)
+            return batch.handleResult(result, of: part)
         case .batchWrite(var batch):
             defer { self = .batchWrite(batch) }
-            batch.take(result, of: part, bug)
+            batch.handleResult(result, of: part, bug)
             return false
         case .transactGet(var transaction):
             defer { self = .transactGet(transaction) }
-            return transaction.take(result, of: part, bug)
+            return transaction.handleResult(result, of: part, bug)
         case .transactWrite(var transaction):
             defer { self = .transactWrite(transaction) }
-            return transaction.take(result, of: part, bug)
+            return transaction.handleResult(result, of: part, bug)
         case .stream(var stream):
             defer { self = .stream(stream) }
-            return stream.take(result, of: part)
-        case .upkeep(var upkeep):
-            defer { self = .upkeep(upkeep) }
-            return upkeep.take(result, of: part)
+            return stream.handleResult(result, of: part)
+        case .recovery(var recovery):
+            defer { self = .recovery(recovery) }
+            return recovery.handleResult(result, of: part)
         }
     }
 }
 
-/// How a part stands that may be carried out twice.
+/// The state of a part that is safe to retry.
 enum PartState {
-    /// Nobody does it yet; where no leader was found it is tried again with the next tick.
+    /// The part is unsent; if no leader is found, it is retried on the next tick.
     case stalled
     case waiting
     case done
 }
 
-/// Who waits for a partition's work.
+/// The recipient of a partition's work result.
 public enum WorkOrigin {
     case part(coordinator: UInt64, part: Int)
     case peer(NodeID, call: UInt64)
-    /// The leader of a partition on this node that feeds an index or its heirs.
-    case feed(FeedOrigin)
+    /// A local leader that feeds an index or its child partitions.
+    case feed(FeedPartID)
 }
 
 extension Node {
-    mutating func coordinate(_ coordinator: consuming Coordinator) {
+    mutating func startCoordinator(_ coordinator: consuming Coordinator) {
         if self.staleReads.isActive { self.prepareRewind(of: &coordinator) }
-        self.advance(self.requests.coordinators.insert(coordinator))
+        self.advanceCoordinator(self.requests.coordinators.insert(coordinator))
     }
 
-    /// Has the parts of an operation done by whoever leads their partitions, until it can be
-    /// answered, or others have to be waited for.
+    /// Dispatches a coordinator's parts until it finishes or must wait.
     ///
-    /// A part that is done here ends at once, and comes back to this place. Then it only asks for
-    /// another round: the parts that still wait in this one would else be given out twice.
-    mutating func advance(_ id: UInt64) {
+    /// A local part can complete synchronously and reenter this function. The nested call only
+    /// requests another pass; otherwise the remaining parts would be dispatched twice.
+    mutating func advanceCoordinator(_ id: UInt64) {
         guard self.requests.advancing.updateValue(true, forKey: id) == nil else { return }
         defer { self.requests.advancing[id] = nil }
         while self.requests.advancing.updateValue(false, forKey: id) == true {
             var parts: [Coordinator.Work] = []
             self.requests.coordinators.update(id) {
-                parts = $0.next(self.catalog, now: self.turn.now)
+                parts = $0.nextWork(self.catalog, now: self.turn.now)
             }
             for part in parts {
-                self.deliver(part, of: id)
-                // What was done here may have been all.
+                self.dispatchPart(part, of: id)
+                // A local part may have finished the operation.
                 guard self.requests.coordinators.contains(id) else { return }
             }
-            self.settle(id)
+            self.finishCoordinatorIfDone(id)
         }
     }
 
-    /// Has a part done here or by another node; it stays as it is where nobody is found.
-    private mutating func deliver(_ part: Coordinator.Work, of id: UInt64) {
+    /// Executes a part locally or sends it to another node; without a target it stays unsent.
+    private mutating func dispatchPart(_ part: Coordinator.Work, of id: UInt64) {
         let partition = part.partition.id
-        if self.sharing(part.work, partition) ?? self.replica(for: part.work, partition) != nil {
-            self.requests.coordinators.update(id) { $0.sent(part.part) }
+        if self.sharedLogLeader(for: part.work, in: partition) ?? self.replica(for: part.work, partition) != nil {
+            self.requests.coordinators.update(id) { $0.markSent(part.part) }
             let origin = WorkOrigin.part(coordinator: id, part: part.part)
             return self.perform(part.work, on: partition, for: origin)
         }
-        guard let node = self.workNode(for: part.partition) else { return }
-        self.requests.coordinators.update(id) { $0.sent(part.part) }
-        let kind = Call.Kind.part(coordinator: id, part: part.part)
-        let call = self.requests.call(node, kind, in: partition, until: part.deadline)
+        guard let node = self.forwardingTarget(for: part.partition) else { return }
+        self.requests.coordinators.update(id) { $0.markSent(part.part) }
+        let kind = PeerCall.Kind.part(coordinator: id, part: part.part)
+        let call = self.requests.registerCall(node, kind, in: partition, until: part.deadline)
         self.outbox.send(.work(call: call, partition, part.work), to: node)
     }
 
-    /// A part of an operation came to an end, here or elsewhere.
-    mutating func partDone(_ id: UInt64, _ part: Int, _ result: WorkResult) {
-        var goesOn = false
+    /// Passes the result of a local or remote part to its coordinator.
+    mutating func handlePartResult(of id: UInt64, part: Int, _ result: WorkResult) {
+        var shouldAdvance = false
         self.requests.coordinators.update(id) {
-            goesOn = $0.take(result, of: part, self.catalog, self.settings.bug)
+            shouldAdvance = $0.handleResult(result, of: part, self.catalog, self.settings.bug)
         }
-        if goesOn { self.advance(id) } else { self.settle(id) }
+        if shouldAdvance { self.advanceCoordinator(id) } else { self.finishCoordinatorIfDone(id) }
     }
 
-    /// Answers the client once it is known what to say.
-    private mutating func settle(_ id: UInt64) {
+    /// Removes a finished coordinator and responds to its client.
+    private mutating func finishCoordinatorIfDone(_ id: UInt64) {
         guard self.requests.coordinators[id]?.isOver == true,
             let coordinator = self.requests.coordinators.remove(id)
         else { return }
-        guard let origin = coordinator.origin, let answer = coordinator.answer else { return }
-        if case .notLeader = answer, let (operation, deadline) = coordinator.repetition {
-            if case .transactWrite(let write) = coordinator { self.tellTokenPartition(of: write) }
+        guard let origin = coordinator.origin, let response = coordinator.response else { return }
+        if case .notLeader = response, let (operation, deadline) = coordinator.retryRequest {
+            if case .transactWrite(let write) = coordinator { self.notifyTokenPartition(of: write) }
             return self.park(operation, origin, deadline)
         }
-        for charge in coordinator.bill {
-            self.gate.charge(charge, self.catalog, now: self.turn.now)
+        for charge in coordinator.charges {
+            self.admission.charge(charge, self.catalog, now: self.turn.now)
         }
-        self.answer(origin, answer)
+        self.respond(to: origin, with: response)
         switch coordinator {
         case .transactWrite(let transaction):
-            self.tellTokenPartition(of: transaction)
+            self.notifyTokenPartition(of: transaction)
             guard transaction.repeated == nil else { break }
-            self.count(answer, of: transaction.request.actions.map(\.table), isWrite: true)
+            self.countTransaction(response, of: transaction.request.actions.map(\.table), isWrite: true)
         case .transactGet(let transaction):
-            self.count(answer, of: transaction.request.gets.map(\.table), isWrite: false)
-        case .scan, .search, .batchGet, .batchWrite, .stream, .upkeep: break
+            self.countTransaction(response, of: transaction.request.gets.map(\.table), isWrite: false)
+        case .scan, .search, .batchGet, .batchWrite, .stream, .recovery: break
         }
     }
 
-    /// Parts that found no leader are tried again.
+    /// Retries the parts that found no leader.
     mutating func retryCoordinators() {
         guard self.requests.coordinators.count > 0 else { return }
-        for id in self.requests.coordinators.ids(where: \.isStalled) { self.advance(id) }
+        for id in self.requests.coordinators.ids(where: \.isStalled) { self.advanceCoordinator(id) }
     }
 }

@@ -4,10 +4,10 @@ import DynamoAPI
 import Expressions
 import Primitives
 
-/// An operation on one item, with its expressions parsed.
+/// A single-item operation with its expressions parsed.
 ///
-/// The service refuses a malformed expression before it looks for the table, so plans are made
-/// first; matching with the table's key schema follows.
+/// DynamoDB rejects a malformed expression before it looks up the table, so the plan is built first
+/// and validated against the key schema afterwards.
 struct ItemPlan {
     enum Action {
         case get(consistent: Bool, ProjectionExpression?)
@@ -25,11 +25,11 @@ struct ItemPlan {
     var returnsItemOnConditionFailure = false
     var returnsCollectionSize = false
     var capacity: ReturnConsumedCapacity = .none
-    /// Nil: whichever has the name.
+    /// The ID that the table must have, or nil to accept any table with this name.
     var tableID: TableID?
-    /// Asked for in PartiQL.
+    /// Whether the client sent the read as a PartiQL statement.
     var isStatement = false
-    var tellsVersions = false
+    var returnsVersions = false
 
     init(_ operation: Operation) throws(ServiceError) {
         do throws(ExpressionError) {
@@ -39,8 +39,8 @@ struct ItemPlan {
             default: preconditionFailure("not an operation on one item")
             }
         } catch {
-            // DynamoDB counts the errors of single writes.
-            throw operation.isItemWrite ? .counted(error.message) : .validation(error.message)
+            // For single writes, DynamoDB prefixes the message with an error count.
+            throw operation.isItemWrite ? .singleViolation(error.message) : .validation(error.message)
         }
     }
 
@@ -57,13 +57,13 @@ struct ItemPlan {
         self.key = request.key
         self.capacity = request.returnConsumedCapacity
         self.isStatement = request.isStatement
-        self.tellsVersions = request.tellsVersions
+        self.returnsVersions = request.reportsVersions
     }
 
     init(_ write: ItemWrite) throws(ExpressionError) {
         var hasExpressions =
-            write.terms.condition != nil || write.terms.expected != nil
-            || !write.terms.bindings.isEmpty
+            write.options.condition != nil || write.options.expected != nil
+            || !write.options.bindings.isEmpty
         switch write.action {
         case .put(let item): (self.action, self.key) = (.put(item), item)
         case .delete(let key), .check(let key): (self.action, self.key) = (.delete, key)
@@ -72,29 +72,29 @@ struct ItemPlan {
             hasExpressions = true
         }
         self.table = write.table
-        self.returnValues = write.terms.returnValues
-        self.returnsItemOnConditionFailure = write.terms.returnsItemOnConditionFailure
-        self.returnsCollectionSize = write.terms.returnsCollectionSize
-        self.capacity = write.terms.returnConsumedCapacity
-        self.tellsVersions = write.terms.tellsVersions
-        self.tableID = write.terms.table
+        self.returnValues = write.options.returnValues
+        self.returnsItemOnConditionFailure = write.options.returnsItemOnConditionFailure
+        self.returnsCollectionSize = write.options.returnsCollectionSize
+        self.capacity = write.options.returnConsumedCapacity
+        self.returnsVersions = write.options.reportsVersions
+        self.tableID = write.options.table
         if hasExpressions { try self.parseExpressions(of: write) }
     }
 
     @inline(never)
     private mutating func parseExpressions(of write: ItemWrite) throws(ExpressionError) {
-        var names = try Substitutions(write.terms.bindings)
+        var names = try Substitutions(write.options.bindings)
         if case .update(_, let text) = write.action {
             self.action = .update(try names.update(text, write.attributeUpdates))
         }
-        self.condition = try names.condition(write.terms.condition, write.terms.expected)
+        self.condition = try names.condition(write.options.condition, write.options.expected)
         try names.requireAllUsed()
     }
 }
 
-/// What a plan aims at, once the table is known.
+/// Validates a plan against its table.
 extension ItemPlan {
-    /// The key of the item, in a table with this schema.
+    /// Validates the item or key against a schema and returns its storage key.
     func itemKey(_ schema: KeySchema) throws(ServiceError) -> ItemKey {
         switch self.action {
         case .put(let item):
@@ -102,7 +102,7 @@ extension ItemPlan {
             do throws(KeyError) {
                 return try ItemKey(schema, from: item)
             } catch {
-                throw .itemKey(error)
+                throw .invalidItemKey(error)
             }
         case .update(let update):
             do throws(ExpressionError) {
@@ -116,14 +116,13 @@ extension ItemPlan {
             do throws(KeyError) {
                 return try ItemKey(schema, keyAttributes: self.key)
             } catch {
-                throw .key(error)
+                throw .invalidKey(error)
             }
         }
     }
 
-    /// Refuses what an index of the table could not take, as far as the request tells, and paths
-    /// into keys.
-    func check(_ table: TableLayout) throws(ServiceError) {
+    /// Rejects paths into key attributes, and values in the request that violate an index's limits.
+    func validate(against table: TableLayout) throws(ServiceError) {
         if case .get(_, let projection?) = self.action {
             return try table.schema.checkPaths(of: projection)
         }
@@ -133,11 +132,11 @@ extension ItemPlan {
             guard !item.isTooLarge(with: table.locals, table.schema) else { throw .itemTooLarge }
         case .update(let update?):
             guard let values = update.assignedValues else { return }
-            do throws(IndexKeyFault) {
+            do throws(IndexKeyError) {
                 for index in table.globals { try index.definition.check(values) }
                 for index in table.locals { try index.check(values) }
             } catch {
-                throw .indexKey(error, isComputed: false, isUpdate: true)
+                throw .invalidIndexKey(error, isComputed: false, isUpdate: true)
             }
         case .get, .update(nil), .delete: return
         }
@@ -150,7 +149,7 @@ extension ItemPlan {
         }
     }
 
-    /// Only the partition's leader may answer.
+    /// Whether only the partition's leader may execute the operation.
     var needsLeader: Bool {
         switch self.action {
         case .get(let isConsistent, _): isConsistent
@@ -160,7 +159,7 @@ extension ItemPlan {
 }
 
 extension ProjectionExpression {
-    /// What a read shows, of a request that has names for nothing else; nil for all.
+    /// Parses a projection that is its request's only expression, or returns nil if there is none.
     init?(
         _ text: [UInt8]?,
         _ bindings: ExpressionBindings,
@@ -179,7 +178,7 @@ extension ProjectionExpression {
 }
 
 extension Operation {
-    /// PutItem, UpdateItem and DeleteItem.
+    /// Whether the operation is a PutItem, UpdateItem or DeleteItem.
     var isItemWrite: Bool {
         if case .write = self { true } else { false }
     }

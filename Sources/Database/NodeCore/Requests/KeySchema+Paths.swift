@@ -3,7 +3,7 @@ import DynamoAPI
 import Expressions
 
 extension KeySchema {
-    /// Refuses expressions that look inside a key attribute.
+    /// Rejects expressions with a path into a key attribute.
     func checkPaths(
         of projection: ProjectionExpression?,
         _ filter: ConditionExpression? = nil

@@ -1,25 +1,24 @@
 import Primitives
 
-/// Whom to ask for the work of partitions that have no replica on this node, where one refused.
+/// Caches the node to try next for partitions that have no local replica.
 ///
-/// A replica refuses what only the leader may answer, and everything while it is refilled. Without
-/// hints the first one would be asked in vain, again and again.
+/// A follower rejects work that needs the leader, and a rebuilding replica rejects all work.
+/// Without hints, every retry would go to the same replica.
 struct LeaderHints {
-    /// Beyond this all are forgotten: they are found out again with one question each.
+    /// The size at which the cache is cleared; relearning a hint costs one request.
     private static let countMax = 4_096
 
     private var nodes: [PartitionID: NodeID] = [:]
 
     subscript(partition: PartitionID) -> NodeID? { self.nodes[partition] }
 
-    mutating func forget(_ partition: PartitionID) { self.nodes[partition] = nil }
+    mutating func remove(_ partition: PartitionID) { self.nodes[partition] = nil }
 
-    /// `node` refused: the leader that it names is asked next, or else the one behind it of the
-    /// `replicas` that can be reached.
-    mutating func refused(
-        _ partition: PartitionID,
+    /// Points the hint at the leader that `node` named, or else at the next reachable replica.
+    mutating func recordRejection(
+        of partition: PartitionID,
         by node: NodeID,
-        _ leader: NodeID?,
+        leader: NodeID?,
         among replicas: [NodeID]
     ) {
         if self.nodes.count >= Self.countMax { self.nodes.removeAll() }

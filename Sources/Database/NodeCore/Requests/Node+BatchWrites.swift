@@ -6,7 +6,7 @@ import Placement
 import Primitives
 import RaftGroups
 
-/// BatchWriteItem: its parts find leaders, and ``BatchWriteCoordinator`` knows what became of them.
+/// Validates a BatchWriteItem and splits it into parts for a ``BatchWriteCoordinator``.
 extension Node {
     mutating func beginBatchWrite(
         _ request: BatchWriteItemRequest,
@@ -19,7 +19,7 @@ extension Node {
             guard let table = self.catalog.servingTable(named: share.table)
             else { return self.confirmMissing(operation, origin, retryUntil) }
             try Self.checkIndexKeys(share.writes, of: table)
-            parts += try self.parts(of: share.writes, table, index)
+            parts += try self.batchWriteParts(of: share.writes, in: table, tableIndex: index)
         }
         let batch = BatchWriteCoordinator(
             origin: origin,
@@ -27,32 +27,32 @@ extension Node {
             deadline: retryUntil,
             parts: parts
         )
-        self.coordinate(.batchWrite(batch))
+        self.startCoordinator(.batchWrite(batch))
     }
 
-    /// Refuses an item that an index could not take, before anything is written.
+    /// Rejects items that are invalid for an index, before anything is written.
     private static func checkIndexKeys(
         _ writes: [BatchWrite],
         of table: TableRecord
     ) throws(ServiceError) {
-        // Also of an index that is being deleted: partitions know it until it is gone.
+        // Include indexes being deleted, because partitions maintain them until they are gone.
         let definitions = table.options.globals.map(\.definition) + table.options.locals
         guard !definitions.isEmpty else { return }
-        do throws(IndexKeyFault) {
+        do throws(IndexKeyError) {
             for case .put(let item) in writes {
                 for definition in definitions { try definition.check(item) }
             }
         } catch {
-            throw .indexKey(error, isComputed: false, isUpdate: false)
+            throw .invalidIndexKey(error, isComputed: false, isUpdate: false)
         }
         for case .put(let item) in writes
         where item.isTooLarge(with: table.options.locals, table.schema) { throw .itemTooLarge }
     }
 
-    private func parts(
+    private func batchWriteParts(
         of writes: [BatchWrite],
-        _ table: TableRecord,
-        _ index: Int
+        in table: TableRecord,
+        tableIndex index: Int
     ) throws(ServiceError) -> [BatchWriteCoordinator.Part] {
         var keys: [ItemKey] = []
         for write in writes {
@@ -63,10 +63,10 @@ extension Node {
                     keys.append(try ItemKey(table.schema, keyAttributes: key))
                 }
             } catch {
-                throw .key(error)
+                throw .invalidKey(error)
             }
         }
-        return try self.byPartition(keys, of: table.id).map { partition, positions in
+        return try self.groupByPartition(keys, of: table.id).map { partition, positions in
             .init(
                 table: index,
                 tableID: table.id,

@@ -33,7 +33,7 @@ extension Node {
             try table.schema.checkPaths(of: projection)
             let keys = try Self.keys(of: share, table.schema)
             plans.append(BatchGetPlan(projection: projection, keys: keys))
-            for (partition, positions) in try self.byPartition(keys, of: table.id) {
+            for (partition, positions) in try self.groupByPartition(keys, of: table.id) {
                 parts.append(
                     .init(
                         table: index,
@@ -53,7 +53,7 @@ extension Node {
             parts: parts,
             found: plans.map { $0.keys.map { _ in nil } }
         )
-        self.coordinate(.batchGet(batch))
+        self.startCoordinator(.batchGet(batch))
     }
 
     private static func keys(
@@ -64,15 +64,15 @@ extension Node {
         do throws(KeyError) {
             for item in share.keys { keys.append(try ItemKey(schema, keyAttributes: item)) }
         } catch {
-            throw .key(error)
+            throw .invalidKey(error)
         }
         return keys
     }
 
-    /// The partitions that a batch's keys fall to, each with the positions of its keys.
+    /// Groups the positions of a batch's keys by partition.
     ///
-    /// - Throws: when a key is there twice.
-    func byPartition(
+    /// - Throws: A validation error if a key is duplicated.
+    func groupByPartition(
         _ keys: [ItemKey],
         of table: TableID
     ) throws(ServiceError) -> [(partition: PartitionID, positions: [Int])] {
@@ -85,8 +85,8 @@ extension Node {
             guard let partition = self.catalog.map.partition(of: table, holding: key.bytes) else {
                 throw .requestedResourceNotFound
             }
-            if let place = found.firstIndex(where: { $0.partition == partition.id }) {
-                found[place].positions.append(position)
+            if let slot = found.firstIndex(where: { $0.partition == partition.id }) {
+                found[slot].positions.append(position)
             } else {
                 found.append((partition.id, [position]))
             }

@@ -10,7 +10,11 @@ import Raft
 import RaftGroups
 import Throttling
 
-/// Operations on one item: finding the replica that may answer, and answering.
+/// Routes and executes GetItem, PutItem, UpdateItem and DeleteItem.
+///
+/// A write is validated and forwarded to its partition's leader. The leader admits it, evaluates
+/// it, proposes the result to Raft, and responds once the entry is applied. Writes to an MRSC table
+/// go through the shared log instead.
 extension Node {
     mutating func routeItemOperation(_ operation: Operation, _ origin: Origin, retryUntil: Instant)
     {
@@ -23,111 +27,113 @@ extension Node {
                 throw .requestedResourceNotFound
             }
             let key = try plan.itemKey(table.schema)
-            try plan.check(table)
+            try plan.validate(against: table)
             guard let partition = self.catalog.map.partitionID(of: table.id, holding: key.bytes)
             else {
                 return self.confirmMissing(operation, origin, retryUntil)
             }
             let needsLeader = plan.needsLeader
             let group =
-                plan.isRead ? self.readable(partition, needsLeader) : self.writable(partition)
+                plan.isRead ? self.readableReplica(of: partition, isConsistent: needsLeader) : self.writableReplica(of: partition)
             guard let group else {
-                let node = self.catalog.map.partition(partition).flatMap { self.workNode(for: $0) }
-                return self.send(operation, origin, to: node, retryUntil: retryUntil)
+                let node = self.catalog.map.partition(partition).flatMap { self.forwardingTarget(for: $0) }
+                return self.forward(operation, origin, to: node, retryUntil: retryUntil)
             }
             if needsLeader, group.isStrong,
-                !plan.isRead || self.strong.holdsBack(readOf: group, self.settings.bug)
+                !plan.isRead || self.strong.needsFence(forReadOf: group, self.settings.bug)
             {
-                return self.submit(.operation(operation, origin, retryUntil: retryUntil), group)
+                return self.submitToSharedLog(.operation(operation, origin, retryUntil: retryUntil), group)
             }
-            guard try self.carryOut(plan, key, group, origin) else {
-                // Once there is a lease, or another leader, it can be decided.
-                return self.send(operation, origin, to: nil, retryUntil: retryUntil)
+            guard try self.execute(plan, key: key, on: group, for: origin) else {
+                // Retry once this leader has a lease or another leader is elected.
+                return self.forward(operation, origin, to: nil, retryUntil: retryUntil)
             }
         } catch {
             self.fail(origin, error)
         }
     }
 
-    /// - Returns: false when the replica cannot tell whether what it holds is the latest.
-    private mutating func carryOut(
+    /// Executes a read or write on a local replica.
+    ///
+    /// - Returns: False if the replica cannot confirm that its state is current.
+    private mutating func execute(
         _ plan: ItemPlan,
-        _ key: ItemKey,
-        _ group: PartitionReplica,
-        _ origin: Origin
+        key: ItemKey,
+        on group: PartitionReplica,
+        for origin: Origin
     ) throws(ServiceError) -> Bool {
         guard case .get(let isConsistent, let projection) = plan.action else {
-            return try self.write(plan, key, group, origin)
+            return try self.executeWrite(plan, key: key, on: group, for: origin)
         }
-        try self.answerGet(plan, key, isConsistent, projection, group, origin)
+        try self.executeGet(plan, key: key, isConsistent: isConsistent, projection: projection, on: group, for: origin)
         return true
     }
 
     // MARK: Reads
 
-    private mutating func answerGet(
+    private mutating func executeGet(
         _ plan: ItemPlan,
-        _ key: ItemKey,
-        _ isConsistent: Bool,
-        _ projection: ProjectionExpression?,
-        _ group: PartitionReplica,
-        _ origin: Origin
+        key: ItemKey,
+        isConsistent: Bool,
+        projection: ProjectionExpression?,
+        on group: PartitionReplica,
+        for origin: Origin
     ) throws(ServiceError) {
-        try self.gate.admit(.read, at: key, group, self.catalog, now: self.turn.now)
+        try self.admission.admit(.read, at: key, group, self.catalog, now: self.turn.now)
         let record: ItemRecord?
         do throws(StoreError) {
-            record = try group.record(key, &self.turn)
+            record = try group.readRecord(key, &self.turn)
         } catch {
-            throw self.unreadable(error)
+            throw self.recordStoreFailure(error)
         }
         let halfUnits = Capacity.readHalfUnits(bytes: record?.size ?? 0, isConsistent: isConsistent)
-        self.gate.charge(.read, halfUnits: halfUnits, at: key, group, now: self.turn.now)
-        self.answer(origin, plan.answer(showing: record, projection, halfUnits: halfUnits))
+        self.admission.charge(.read, halfUnits: halfUnits, at: key, group, now: self.turn.now)
+        self.respond(to: origin, with: plan.getResponse(for: record, projection: projection, halfUnits: halfUnits))
     }
 
     mutating func readPage(_ read: RangeRead, _ group: PartitionReplica) throws(ServiceError)
         -> Page
     {
         do throws(StoreError) {
-            return try group.page(read, &self.turn)
+            return try group.readPage(read, &self.turn)
         } catch {
-            throw self.unreadable(error)
+            throw self.recordStoreFailure(error)
         }
     }
 
-    /// The answer when the store cannot be read.
+    /// Records a storage error and returns the error for the client.
     ///
-    /// The node ends with this turn, so that a copy that can be read leads.
-    mutating func unreadable(_ error: StoreError) -> ServiceError {
+    /// The node stops after this turn, so that a healthy replica becomes leader.
+    mutating func recordStoreFailure(_ error: StoreError) -> ServiceError {
         self.turn.failure = error
         return .internalServer
     }
 
     // MARK: Writes
 
-    /// Decides a write.
+    /// Evaluates a write on the leader and proposes its result.
     ///
-    /// Most become a log entry, which commits only if this replica leads. What is decided without
-    /// one (a failed condition, a delete of nothing, an error) is as good as a strong read, and
-    /// held to the same: the replica must lead under a lease.
+    /// Most writes become a log entry, which commits only if this replica is still the leader. An
+    /// outcome without an entry (a failed condition, a delete of a missing item, an error) is in
+    /// effect a strongly consistent read, so it requires the leader lease.
     ///
-    /// - Returns: false when it does not, and nothing was answered.
-    private mutating func write(
+    /// - Returns: False if the lease was required but not held. No response is sent in that case.
+    private mutating func executeWrite(
         _ plan: ItemPlan,
-        _ key: ItemKey,
-        _ group: PartitionReplica,
-        _ origin: Origin
+        key: ItemKey,
+        on group: PartitionReplica,
+        for origin: Origin
     )
         throws(ServiceError) -> Bool
     {
-        try self.gate.admit(.write, at: key, group, self.catalog, now: self.turn.now)
-        let isAlone = group.leadsAlone(self.turn.peers, now: self.turn.now)
-        let decision: Evaluated
+        try self.admission.admit(.write, at: key, group, self.catalog, now: self.turn.now)
+        let hasLease = group.hasLeaderLease(self.turn.peers, now: self.turn.now)
+        let decision: WriteEvaluation
         do throws(WriteError) {
             decision = try group.evaluate(WriteRequest(plan, key), &self.turn)
         } catch {
-            if case .store(let error) = error { throw self.unreadable(error) }
-            guard isAlone else { return false }
+            if case .store(let error) = error { throw self.recordStoreFailure(error) }
+            guard hasLease else { return false }
             if case .held = error {
                 self.requests.transactions.count(group.home) { $0.conflicts += 1 }
             }
@@ -135,52 +141,52 @@ extension Node {
         }
         switch decision {
         case .proposal(let proposal, let outcome):
-            self.charge(bytes: outcome.largerSize, outcome.indexUnits, at: key, group)
-            let index = try self.propose(proposal, group)
+            self.chargeWrite(bytes: outcome.chargedSize, indexes: outcome.indexUnits, at: key, on: group)
+            let index = try self.propose(proposal, to: group)
             if self.settings.bug == .throttledWriteHappens {
-                try self.gate.admit(.write, at: key, group, self.catalog, now: self.turn.now)
+                try self.admission.admit(.write, at: key, group, self.catalog, now: self.turn.now)
             }
             let response = self.response(to: plan, outcome)
-            let note = plan.note(of: outcome)
+            let note = plan.versionNote(of: outcome)
             if self.settings.bug == .acknowledgedBeforeCommit {
                 self.succeed(origin, response, note: note)
                 return true
             }
-            self.wait(for: index, in: group, .answer(origin, response, note))
+            self.respondWhenApplied(index, in: group, with: .success(origin, response, note))
         case .unchanged(let outcome, let dependsOn):
-            guard isAlone else { return false }
-            self.charge(bytes: outcome.largerSize, outcome.indexUnits, at: key, group)
+            guard hasLease else { return false }
+            self.chargeWrite(bytes: outcome.chargedSize, indexes: outcome.indexUnits, at: key, on: group)
             let response = self.response(to: plan, outcome)
-            let note = plan.note(of: outcome)
+            let note = plan.versionNote(of: outcome)
             if let dependsOn {
-                group.wait(under: dependsOn, self.ticket(for: .answer(origin, response, note)))
+                group.addLeaseWaiter(at: dependsOn, self.ticket(for: .success(origin, response, note)))
             } else {
-                self.acknowledge(.answer(origin, response, note), of: group)
+                self.acknowledge(.success(origin, response, note), of: group)
             }
-        case .conditionFailed(let item, let stamp, let dependsOn):
-            guard isAlone else { return false }
-            // It costs as much as the item that it met.
-            self.charge(bytes: item?.size ?? 0, [], at: key, group)
-            let error = plan.refusal(meeting: item, stamp)
+        case .conditionFailed(let item, let timestamp, let dependsOn):
+            guard hasLease else { return false }
+            // A failed condition is charged by the size of the existing item.
+            self.chargeWrite(bytes: item?.size ?? 0, indexes: [], at: key, on: group)
+            let error = plan.conditionFailure(item: item, timestamp: timestamp)
             guard let dependsOn, self.settings.bug != .refusedBeforeCommit else { throw error }
-            group.wait(under: dependsOn, self.ticket(for: .refusal(origin, error)))
-        case .impossible(let error, let dependsOn):
-            guard isAlone else { return false }
-            self.charge(bytes: 0, [], at: key, group)
-            let refusal = ServiceError(error, plan)
-            group.wait(under: dependsOn, self.ticket(for: .refusal(origin, refusal)))
+            group.addLeaseWaiter(at: dependsOn, self.ticket(for: .rejection(origin, error)))
+        case .rejected(let error, let dependsOn):
+            guard hasLease else { return false }
+            self.chargeWrite(bytes: 0, indexes: [], at: key, on: group)
+            let rejection = ServiceError(error, plan)
+            group.addLeaseWaiter(at: dependsOn, self.ticket(for: .rejection(origin, rejection)))
         }
         return true
     }
 
-    private mutating func charge(
+    private mutating func chargeWrite(
         bytes: Int,
-        _ indexes: [IndexUnits],
+        indexes: [IndexUnits],
         at key: ItemKey,
-        _ group: PartitionReplica
+        on group: PartitionReplica
     ) {
         let (halfUnits, now) = (Capacity.writeHalfUnits(bytes: bytes), self.turn.now)
-        self.gate.chargeWrite(halfUnits: halfUnits, indexes, at: key, group, self.catalog, now: now)
+        self.admission.chargeWrite(halfUnits: halfUnits, indexes, at: key, group, self.catalog, now: now)
     }
 
     private func response(to plan: ItemPlan, _ outcome: WriteOutcome) -> OperationResponse {
@@ -197,8 +203,8 @@ extension Node {
         return ItemCollectionSize(key: key, bytes: bytes)
     }
 
-    /// Has the leader of a partition take in a part of a restore or of an import.
-    mutating func routeLoad(
+    /// Routes a batch of restored or imported items to its partition's leader.
+    mutating func routeBulkLoad(
         _ request: LoadItemsRequest,
         _ operation: Operation,
         _ origin: Origin,
@@ -207,30 +213,30 @@ extension Node {
         guard let table = self.catalog.table(named: request.table.name),
             table.isBeingLoaded || self.settings.bug == .lateLoadOverwrites,
             table.resourceID(in: self.settings.regionName).text == request.table.id,
-            let share = try LoadShare(request, table, self.catalog.map)
+            let slice = try BulkLoadSlice(request, table, self.catalog.map)
         else { return self.confirmMissing(operation, origin, retryUntil) }
-        guard let group = self.writable(share.partition.id),
-            table.options.globals.allSatisfy({ group.partition.maintains($0.id) })
+        guard let group = self.writableReplica(of: slice.partition.id),
+            table.options.globals.allSatisfy({ group.partition.maintainsIndex($0.id) })
         else {
-            let node = self.workNode(for: share.partition)
-            return self.send(operation, origin, to: node, retryUntil: retryUntil)
+            let node = self.forwardingTarget(for: slice.partition)
+            return self.forward(operation, origin, to: node, retryUntil: retryUntil)
         }
         let proposal: Proposal?
         do throws(StoreError) {
-            proposal = try group.evaluate(loading: share.items, &self.turn)
+            proposal = try group.evaluate(loading: slice.items, &self.turn)
         } catch {
-            throw self.unreadable(error)
+            throw self.recordStoreFailure(error)
         }
         guard let proposal else { throw .requestedResourceNotFound }
-        let placing = self.catalog.placing(of: table.id)
-        let answer = OperationResponse.loaded(share.items.count, placing: placing)
-        self.wait(for: try self.propose(proposal, group), in: group, .answer(origin, answer, nil))
+        let placing = self.catalog.placementVersion(of: table.id)
+        let response = OperationResponse.loaded(slice.items.count, placing: placing)
+        self.respondWhenApplied(try self.propose(proposal, to: group), in: group, with: .success(origin, response, nil))
     }
 
-    /// Proposes what a replica decided.
+    /// Appends a proposal to a replica's log, converting a failure to a client error.
     mutating func propose(
         _ proposal: Proposal,
-        _ group: PartitionReplica
+        to group: PartitionReplica
     ) throws(ServiceError) -> LogIndex {
         do throws(ProposalError) {
             return try group.propose(proposal, &self.turn)
@@ -241,14 +247,14 @@ extension Node {
 }
 
 extension WriteOutcome {
-    /// What its capacity goes by.
-    fileprivate var largerSize: Int { self.billedBytes ?? max(self.oldSize, self.newSize) }
+    /// The size by which the write's capacity is charged.
+    fileprivate var chargedSize: Int { self.billedBytes ?? max(self.oldSize, self.newSize) }
 }
 
 extension WriteCost {
     init(_ outcome: WriteOutcome) {
         self.init(
-            units: Capacity.writeHalfUnits(bytes: outcome.largerSize) / 2,
+            units: Capacity.writeHalfUnits(bytes: outcome.chargedSize) / 2,
             indexes: outcome.indexUnits,
             collection: outcome.collectionBytes
         )
@@ -269,16 +275,16 @@ extension WriteRequest {
             action: action,
             condition: plan.condition,
             returnsOld: plan.returnValues == .allOld || plan.returnValues == .updatedOld
-                || plan.tellsVersions
+                || plan.returnsVersions
         )
     }
 }
 
 extension ItemPlan {
-    /// The answer to a GetItem that found this version.
+    /// Builds the response to a GetItem that found `record`.
     @inline(__always)
-    func answer(showing record: ItemRecord?, _ projection: ProjectionExpression?, halfUnits: Int)
-        -> Answer
+    func getResponse(for record: ItemRecord?, projection: ProjectionExpression?, halfUnits: Int)
+        -> OperationOutcome
     {
         let item = record?.item
         var response = GetItemResponse(item: item)
@@ -292,11 +298,12 @@ extension ItemPlan {
         }
         return .success(
             self.isStatement ? .statement(.page(StatementPage(response))) : .getItem(response),
-            self.tellsVersions ? VersionNote(stamp: record?.stamp, write: item?.writeID) : nil
+            self.returnsVersions ? ItemVersionInfo(timestamp: record?.timestamp, write: item?.writeID) : nil
         )
     }
 
-    /// What `UPDATED_OLD` and `UPDATED_NEW` show of an item; nil when it has none of it.
+    /// Returns the attributes for `UPDATED_OLD` or `UPDATED_NEW`, or nil if the item has none of
+    /// them.
     func updatedPart(of item: Item) -> Item? {
         guard case .update(let update?) = self.action else { return nil }
         let part = update.updatedAttributes(of: item)
@@ -314,34 +321,34 @@ extension ItemPlan {
         }
         var response = ItemChangedResponse(attributes: attributes)
         if self.capacity != .none {
-            response.consumed = Capacity.written(
+            response.consumed = Capacity.consumedByWrite(
                 self.capacity,
                 table: self.table,
-                halfUnits: Capacity.writeHalfUnits(bytes: outcome.largerSize),
+                halfUnits: Capacity.writeHalfUnits(bytes: outcome.chargedSize),
                 outcome.indexUnits
             )
         }
         return response
     }
 
-    /// What a write is told whose condition does not hold of an item.
-    func refusal(meeting item: Item?, _ stamp: Stamp?) -> ServiceError {
+    /// Builds the error for a write whose condition failed on `item`.
+    func conditionFailure(item: Item?, timestamp: HybridTimestamp?) -> ServiceError {
         var error = ServiceError.conditionFailed(
             item: self.returnsItemOnConditionFailure ? item : nil
         )
-        if self.tellsVersions {
-            error.note = VersionNote(previousStamp: stamp, previousWrite: item?.writeID)
+        if self.returnsVersions {
+            error.version = ItemVersionInfo(previousTimestamp: timestamp, previousWrite: item?.writeID)
         }
         return error
     }
 
-    /// What the answer to a write tells of versions, if it was asked.
-    func note(of outcome: WriteOutcome) -> VersionNote? {
-        guard self.tellsVersions else { return nil }
-        return VersionNote(
-            stamp: outcome.stamp,
+    /// Returns the old and new versions of the item, if the client requested them.
+    func versionNote(of outcome: WriteOutcome) -> ItemVersionInfo? {
+        guard self.returnsVersions else { return nil }
+        return ItemVersionInfo(
+            timestamp: outcome.timestamp,
             write: outcome.new?.writeID,
-            previousStamp: outcome.previousStamp,
+            previousTimestamp: outcome.previousTimestamp,
             previousWrite: outcome.old?.writeID
         )
     }
@@ -359,7 +366,7 @@ extension ServiceError {
     }
 
     init(_ error: WriteError, _ plan: ItemPlan) {
-        // What is put is refused in other words than what an update makes.
+        // DynamoDB words this error differently for a put and for an update.
         if case .itemTooLarge = error, case .put = plan.action {
             self = .itemTooLarge
         } else {
@@ -374,11 +381,11 @@ extension ServiceError {
             self = .validation("Item size to update has exceeded the maximum allowed size")
         case .itemTooDeep:
             self = .validation("Nesting Levels have exceeded supported limits")
-        case .indexKey(let fault, let isUpdate):
-            self = .indexKey(fault, isComputed: isUpdate, isUpdate: isUpdate)
+        case .indexKey(let violation, let isUpdate):
+            self = .invalidIndexKey(violation, isComputed: isUpdate, isUpdate: isUpdate)
         case .collectionTooLarge: self = .collectionTooLarge
-        case .held, .outrun: self = .transactionConflict
-        case .tooManyMarks:
+        case .held, .writeTooOld: self = .transactionConflict
+        case .tooManyIntents:
             self = ServiceError(.throttling, "Too many transactions are in progress; try again")
         case .shareTooLarge:
             self = .validation("The items that the transaction writes are too large together")

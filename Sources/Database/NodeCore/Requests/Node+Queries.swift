@@ -18,12 +18,12 @@ extension Node {
     ) throws(ServiceError) {
         let plan = try QueryPlan(request)
         guard let table = self.catalog.servingTable(named: request.table),
-            !self.doubts(request.index, of: table)
+            !self.needsCatalogCheck(forIndex: request.index, of: table)
         else { return self.confirmMissing(operation, origin, retryUntil) }
         if let index = request.index {
             try table.rejectVectorIndex(index, isQuery: true, isConsistent: request.consistentRead)
         }
-        let view = try ReadView(request.index, of: table)
+        let view = try ReadTarget(request.index, of: table)
         let read = try RangeRead(plan, view)
         try table.schema.checkPaths(of: plan.projection)
         let first = view.localNumber > 0 ? Array(read.bounds.from[1...]) : read.bounds.from
@@ -32,7 +32,7 @@ extension Node {
         }
         let isStale =
             self.staleReads.isActive && !request.consistentRead
-            && self.wantsStale(origin, isOfGlobalIndex: view.isGlobal)
+            && self.shouldServeStale(origin, isOfGlobalIndex: view.isGlobal)
         if isStale || partition.range.end?.rest.isEmpty == false,
             let keys = KeyRange(read.bounds, of: view), isStale || !partition.range.covers(keys)
         {
@@ -44,32 +44,32 @@ extension Node {
                 after: read.after?.bytes,
                 deadline: retryUntil
             )
-            return self.coordinate(.scan(walk))
+            return self.startCoordinator(.scan(walk))
         }
-        guard let group = self.readable(partition.id, request.consistentRead) else {
-            let node = self.workNode(for: partition)
-            return self.send(operation, origin, to: node, retryUntil: retryUntil)
+        guard let group = self.readableReplica(of: partition.id, isConsistent: request.consistentRead) else {
+            let node = self.forwardingTarget(for: partition)
+            return self.forward(operation, origin, to: node, retryUntil: retryUntil)
         }
-        if request.consistentRead, self.strong.holdsBack(readOf: group, self.settings.bug) {
-            return self.submit(.operation(operation, origin, retryUntil: retryUntil), group)
+        if request.consistentRead, self.strong.needsFence(forReadOf: group, self.settings.bug) {
+            return self.submitToSharedLog(.operation(operation, origin, retryUntil: retryUntil), group)
         }
-        // It counts for its partition key as a whole: a cut behind it would not part its heat.
+        // Attribute the load to the whole partition key: a split within it would not divide it.
         let collection = ItemKey(trusted: ItemKey(trusted: first).partitionPrefix)
-        try self.gate.admit(.read, at: collection, group, self.catalog, now: self.turn.now)
+        try self.admission.admit(.read, at: collection, group, self.catalog, now: self.turn.now)
         let page = try self.readPage(read, group)
         let halfUnits = Capacity.readHalfUnits(
             bytes: page.scannedBytes,
             fetchedBlocks: page.fetchedBlocks,
             isConsistent: request.consistentRead
         )
-        self.gate.charge(.read, halfUnits: halfUnits, at: collection, group, now: self.turn.now)
+        self.admission.charge(.read, halfUnits: halfUnits, at: collection, group, now: self.turn.now)
         self.succeed(origin, .page(PageResponse(page, of: read, request, view)))
     }
 }
 
 extension KeyRange {
     /// The range of bounds in a table or index; a local index's number is not part of it.
-    init?(_ bounds: KeyBounds, of view: ReadView) {
+    init?(_ bounds: KeyBounds, of view: ReadTarget) {
         let skipped = view.localNumber > 0 ? 1 : 0
         self.init(
             start: KeyBoundary(key: Array(bounds.from[skipped...])),
@@ -96,9 +96,9 @@ extension ScanCoordinator.Plan {
 }
 
 extension RangeRead {
-    init(_ plan: QueryPlan, _ view: ReadView) throws(ServiceError) {
+    init(_ plan: QueryPlan, _ view: ReadTarget) throws(ServiceError) {
         let request = plan.request
-        let fetches = try view.fetches(
+        let fetches = try view.needsItemFetch(
             request.select,
             plan.projection,
             isConsistent: request.consistentRead
@@ -106,7 +106,7 @@ extension RangeRead {
         let range = try view.range(of: plan)
         self.init(bounds: try view.bounds(range))
         self.after = try request.exclusiveStartKey.map { (start) throws(ServiceError) in
-            try view.start(start, of: range, isBackward: !request.scansForward)
+            try view.startKey(start, of: range, isBackward: !request.scansForward)
         }
         self.reverse = !request.scansForward
         self.itemsMax = request.limit ?? .max
@@ -124,10 +124,10 @@ extension PageResponse {
         _ page: Page,
         of read: RangeRead,
         _ request: QueryRequest,
-        _ view: ReadView
+        _ view: ReadTarget
     ) {
         var last = page.end == .exhausted ? nil : page.last
-        if let key = last, !view.goesOn(after: key, read.bounds, isBackward: read.reverse) {
+        if let key = last, !view.canContinue(after: key, read.bounds, isBackward: read.reverse) {
             last = nil
         }
         self.init(

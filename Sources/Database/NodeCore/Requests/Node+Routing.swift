@@ -6,17 +6,17 @@ import Primitives
 import Raft
 import RaftGroups
 
-/// Finding who carries an operation out, here or elsewhere, and what becomes of what was asked.
+/// Routes operations to the node that executes them, and handles retries and responses.
 extension Node {
-    /// Takes in a client's or a peer's operation.
-    mutating func begin(_ operation: Operation, _ origin: Origin) {
+    /// Accepts an operation from a client or a peer.
+    mutating func handleOperation(_ operation: Operation, from origin: Origin) {
         if self.isReplaced { return self.fail(origin, .internalServer) }
-        self.turn.askedAt = self.turn.now
+        self.turn.lastRequestAt = self.turn.now
         guard !self.requests.isFull else {
             let text = "Too many requests are queued on this node"
             return self.fail(origin, ServiceError(.throttling, text))
         }
-        self.route(operation, origin, retryUntil: self.turn.now + NodeLimits.requestPatience)
+        self.route(operation, origin, retryUntil: self.turn.now + NodeLimits.requestTimeout)
     }
 
     mutating func route(_ operation: Operation, _ origin: Origin, retryUntil: Instant) {
@@ -27,12 +27,14 @@ extension Node {
         }
     }
 
-    /// - Throws: what refuses the operation at once.
+    /// Passes an operation to its handler.
+    ///
+    /// - Throws: An error that rejects the operation immediately.
     private mutating func dispatch(_ operation: Operation, _ origin: Origin, _ retryUntil: Instant)
         throws(ServiceError)
     {
-        if self.keys.isWanting, let error = self.keyDesk.refusal(of: operation) { throw error }
-        if self.features.hasDenials, let error = self.catalog.denial(of: operation) { throw error }
+        if self.keys.hasUnusableKey, let error = self.keyController.rejection(of: operation) { throw error }
+        if self.features.hasDenials, let error = self.catalog.denialError(for: operation) { throw error }
         if self.staleReads.isActive { self.prepareRewind(of: operation, origin) }
         switch operation {
         case .write, .getItem: self.routeItemOperation(operation, origin, retryUntil: retryUntil)
@@ -51,43 +53,43 @@ extension Node {
         case .statement(let request):
             try self.beginStatement(request, operation, origin, retryUntil)
         case .table(let request):
-            if self.leadsCatalog(now: self.turn.now), self.groups[.catalog]?.isHandingOver == false
+            if self.leadsCatalog(now: self.turn.now), self.groups[.catalog]?.isTransferringLeadership == false
             {
-                self.decide(request, origin, retryUntil: retryUntil)
+                self.executeTableOperation(request, origin, retryUntil: retryUntil)
             } else {
-                self.send(operation, origin, to: self.catalogLeader, retryUntil: retryUntil)
+                self.forward(operation, origin, to: self.catalogLeader, retryUntil: retryUntil)
             }
         case .stream(let request): try self.routeStream(request, operation, origin, retryUntil)
-        case .load(let request): try self.routeLoad(request, operation, origin, retryUntil)
-        case .answered(let response): self.succeed(origin, response)
+        case .load(let request): try self.routeBulkLoad(request, operation, origin, retryUntil)
+        case .immediate(let response): self.succeed(origin, response)
         }
     }
 
-    /// Hands an operation to the node that should carry it out, or keeps it until one is known.
-    mutating func send(
+    /// Forwards an operation to `node`, or parks it until a target is reachable.
+    mutating func forward(
         _ operation: Operation,
         _ origin: Origin,
         to node: NodeID?,
         retryUntil: Instant
     ) {
         switch origin {
-        case .peer, .asker:
-            // Handed over once already: the first node decides what to do next.
-            self.answer(origin, .notLeader(hint: node))
+        case .peer, .peerStatement:
+            // Never forward twice: the first node decides where to retry.
+            self.respond(to: origin, with: .notLeader(hint: node))
         case .client, .statement:
             guard let node, node != self.settings.id,
                 self.turn.peers.isReachable(node, now: self.turn.now)
             else { return self.park(operation, origin, retryUntil) }
-            let kind = Call.Kind.operation(origin, operation, retryUntil: retryUntil)
-            var deadline = self.turn.now + NodeLimits.forwardPatience
+            let kind = PeerCall.Kind.operation(origin, operation, retryUntil: retryUntil)
+            var deadline = self.turn.now + NodeLimits.forwardTimeout
             if self.settings.isImmediate, case .table(let request) = operation, !request.isRead {
                 deadline = deadline + NodeLimits.tableChangeTimeout
             }
-            let call = self.requests.call(node, kind, until: deadline)
+            let call = self.requests.registerCall(node, kind, until: deadline)
             if case .client(let request) = origin {
-                self.outbox.add(.handOver(request, operation, to: node, call: call))
+                self.outbox.add(.forward(request, operation, to: node, call: call))
             } else if let request = operation.encoded() {
-                self.outbox.send(.ask(call: call, request: request), to: node)
+                self.outbox.send(.statementRequest(call: call, request: request), to: node)
             } else {
                 preconditionFailure("statements come to requests that nodes can pass on")
             }
@@ -96,12 +98,12 @@ extension Node {
 
     mutating func park(_ operation: Operation, _ origin: Origin, _ deadline: Instant) {
         switch origin {
-        case .peer, .asker: self.answer(origin, .notLeader(hint: nil))
+        case .peer, .peerStatement: self.respond(to: origin, with: .notLeader(hint: nil))
         case .client, .statement: self.requests.park(operation, origin, until: deadline)
         }
     }
 
-    /// Tries parked operations again; those whose time is up fail.
+    /// Retries parked operations and fails those past their deadline.
     mutating func retryParked() {
         for entry in self.requests.takeParked() {
             if entry.deadline <= self.turn.now {
@@ -112,48 +114,48 @@ extension Node {
         }
     }
 
-    /// Another node carried out, or refused, what was handed to it.
-    mutating func answered(_ call: Call, _ answer: OperationAnswer) {
+    /// Handles another node's response to a forwarded operation.
+    mutating func handleForwardedResponse(_ call: PeerCall, _ reply: ForwardedResponse) {
         if case .history(let id, let part) = call.kind {
-            return self.takeHistory(answer, id, part: part, from: call.node)
+            return self.handleHistoryResponse(reply, id, part: part, from: call.node)
         }
         guard case .operation(let origin, let operation, let retryUntil) = call.kind else { return }
-        switch answer {
-        case .answered(let status, let fields, let body):
-            self.answer(origin, .relayed(status: status, fields: fields, body: body))
-        case .told(let response): self.answer(origin, .success(response, nil))
-        case .refused(let error): self.answer(origin, .failure(error))
+        switch reply {
+        case .http(let status, let fields, let body):
+            self.respond(to: origin, with: .relayed(status: status, fields: fields, body: body))
+        case .success(let response): self.respond(to: origin, with: .success(response, nil))
+        case .failure(let error): self.respond(to: origin, with: .failure(error))
         case .notLeader(let hint):
             guard retryUntil > self.turn.now else {
                 return self.fail(origin, .internalServer)
             }
-            // A hint that differs is followed at once, so that a leader's move costs one hop.
+            // Follow a new hint immediately, so that a leader change costs only one hop.
             if let hint, hint != call.node, hint != self.settings.id {
-                self.send(operation, origin, to: hint, retryUntil: retryUntil)
+                self.forward(operation, origin, to: hint, retryUntil: retryUntil)
             } else {
                 self.park(operation, origin, retryUntil)
             }
         }
     }
 
-    /// The stream to a node broke, or it fell silent.
+    /// Fails all calls to a node that disconnected or stopped responding.
     ///
-    /// Reads are repeated elsewhere; of writes nobody knows whether they happened, so their clients
-    /// hear of an internal error, as from the service.
+    /// Reads are retried. The outcome of a write is unknown, so its client receives an internal
+    /// error, as it would from DynamoDB.
     mutating func failCalls(to node: NodeID) {
-        for id in self.requests.calls.ids(where: { $0.node == node }) { self.giveUp(id) }
+        for id in self.requests.calls.ids(where: { $0.node == node }) { self.failCall(id) }
     }
 
     mutating func expireCalls() {
-        guard self.requests.calls.count > 0, self.rhythm.isDue(every: 5) else { return }
+        guard self.requests.calls.count > 0, self.timers.isDue(every: 5) else { return }
         let liveness = self.turn.peers.liveness
         let overdue = self.requests.calls.ids { call in
-            call.deadline <= self.turn.now || !liveness.answers(call.node, now: self.turn.now)
+            call.deadline <= self.turn.now || !liveness.isResponsive(call.node, now: self.turn.now)
         }
-        for id in overdue { self.giveUp(id) }
+        for id in overdue { self.failCall(id) }
     }
 
-    private mutating func giveUp(_ id: UInt64) {
+    private mutating func failCall(_ id: UInt64) {
         guard let call = self.requests.calls.remove(id) else { return }
         switch call.kind {
         case .operation(let origin, let operation, let retryUntil):
@@ -167,61 +169,61 @@ extension Node {
             }
         case .part(let coordinator, let part):
             var result = WorkResult.unknown
-            if self.requests.coordinators[coordinator]?.isReading == true {
+            if self.requests.coordinators[coordinator]?.isReadOnly == true {
                 result = call.deadline > self.turn.now ? .notLeader(hint: nil) : .failed
             }
-            self.partDone(coordinator, part, result)
+            self.handlePartResult(of: coordinator, part: part, result)
         case .feed(let part):
-            self.feedPartDone(part, .unknown)
-        case .inquiry(let caller, let region, let until):
+            self.handleFeedResult(part, .unknown)
+        case .checkName(let caller, let region, let until):
             guard until > self.turn.now else {
-                return self.fail(caller.origin, self.silence(of: region))
+                return self.fail(caller.origin, self.unreachableError(of: region))
             }
-            self.inquire(caller, in: region, until: until)
-        case .question: break
-        case .history(let id, let part): self.takeHistory(nil, id, part: part, from: call.node)
+            self.checkTableExists(caller, in: region, until: until)
+        case .confirmReplica: break
+        case .history(let id, let part): self.handleHistoryResponse(nil, id, part: part, from: call.node)
         case .fence(let origin, let operation, let retryUntil):
             self.park(operation, origin, retryUntil)
         }
     }
 
-    // MARK: Who carries it out
+    // MARK: Choosing a replica
 
-    /// The replica here that may answer alone for a partition, or nil; its table may be gone.
-    func answering(_ partition: PartitionID) -> PartitionReplica? {
+    /// Returns the local replica if it can serve consistent reads, even if its table is deleted.
+    func leaseholder(of partition: PartitionID) -> PartitionReplica? {
         guard let group = self.groups[partition: partition], !group.isInstalling,
-            group.answersStrongly(self.turn.peers, now: self.turn.now)
+            group.canServeConsistentReads(self.turn.peers, now: self.turn.now)
         else { return nil }
         return group
     }
 
-    /// The replica here that may answer a read of a partition's items, or nil.
-    func readable(_ partition: PartitionID, _ isConsistent: Bool) -> PartitionReplica? {
+    /// Returns the local replica if it can serve a read with this consistency.
+    func readableReplica(of partition: PartitionID, isConsistent: Bool) -> PartitionReplica? {
         guard let group = self.groups[partition: partition], !group.isInstalling,
-            !group.isSealed, !group.hasEnded, group.holdsKeys
+            !group.isSealed, !group.isTableDeleted, group.ownsKeys
         else { return nil }
-        if isConsistent || self.settings.leadersAnswerReads || self.settings.isImmediate {
-            return self.answering(partition)
+        if isConsistent || self.settings.readsFromLeader || self.settings.isImmediate {
+            return self.leaseholder(of: partition)
         }
-        return group.answersReads && self.holdsBackfill(group) ? group : nil
+        return group.canServeReads && self.holdsBackfill(group) ? group : nil
     }
 
-    /// The replica here that leads a partition which takes writes, or nil.
-    func writable(_ partition: PartitionID) -> PartitionReplica? {
-        self.led(partition).flatMap { $0.takesWrites ? $0 : nil }
+    /// Returns the local replica if it is the leader and the partition accepts writes.
+    func writableReplica(of partition: PartitionID) -> PartitionReplica? {
+        self.localLeader(of: partition).flatMap { $0.acceptsWrites ? $0 : nil }
     }
 
-    /// The replica here that leads a partition, or nil; it may not be open yet, or no more.
-    func led(_ partition: PartitionID) -> PartitionReplica? {
-        guard let group = self.groups[partition: partition], group.serves,
-            !group.isHandingOver, !group.isSealed, !group.hasEnded
+    /// Returns the local replica if it is the serving leader, even if the partition is not open.
+    func localLeader(of partition: PartitionID) -> PartitionReplica? {
+        guard let group = self.groups[partition: partition], group.isReadyLeader,
+            !group.isTransferringLeadership, !group.isSealed, !group.isTableDeleted
         else { return nil }
         return group
     }
 
-    /// The node to ask for a partition's work when it cannot be done here.
-    func workNode(for partition: PlacedPartition) -> NodeID? {
-        // A replica that arrives or leaves may not be told who leads.
+    /// Returns the node to which a partition's work should be forwarded.
+    func forwardingTarget(for partition: PlacedPartition) -> NodeID? {
+        // A joining or leaving replica may never learn who the leader is.
         if let group = self.groups[partition.id], group.leader != nil || group.isVoter {
             guard let leader = group.leader?.node, leader != self.settings.id,
                 self.turn.peers.isReachable(leader, now: self.turn.now)
@@ -231,59 +233,59 @@ extension Node {
         func isReachable(_ node: NodeID) -> Bool {
             self.turn.peers.isReachable(node, now: self.turn.now)
         }
-        // Of a write that is on its way to a node when that stops, nobody knows the fate.
-        func stays(_ node: NodeID) -> Bool {
-            isReachable(node) && !self.relief.covers(node, now: self.turn.now)
+        // Avoid a draining node: a write in flight when it stops has an unknown outcome.
+        func isUsable(_ node: NodeID) -> Bool {
+            isReachable(node) && !self.drain.isDraining(node, now: self.turn.now)
         }
-        if let hint = self.requests.leaderHints[partition.id], stays(hint) { return hint }
+        if let hint = self.requests.leaderHints[partition.id], isUsable(hint) { return hint }
         let replicas = partition.replicas
-        return (replicas.first { stays($0.node) } ?? replicas.first { isReachable($0.node) })?.node
+        return (replicas.first { isUsable($0.node) } ?? replicas.first { isReachable($0.node) })?.node
     }
 
-    // MARK: Answers
+    // MARK: Responses
 
-    mutating func succeed(_ origin: Origin, _ response: OperationResponse, note: VersionNote? = nil)
+    mutating func succeed(_ origin: Origin, _ response: OperationResponse, note: ItemVersionInfo? = nil)
     {
-        self.answer(origin, .success(response, note))
+        self.respond(to: origin, with: .success(response, note))
     }
 
     mutating func fail(_ origin: Origin, _ error: ServiceError) {
-        self.answer(origin, .failure(error))
+        self.respond(to: origin, with: .failure(error))
     }
 
-    /// Tells whoever asked, here or elsewhere.
-    mutating func answer(_ origin: Origin, _ answer: Answer) {
-        if self.staleReads.isActive, self.holdForHistory(origin, answer) { return }
+    /// Delivers an operation's outcome to its local or remote origin.
+    mutating func respond(to origin: Origin, with response: OperationOutcome) {
+        if self.staleReads.isActive, self.holdForHistory(origin, response) { return }
         switch origin {
-        case .client, .peer: self.outbox.answer(origin, answer)
+        case .client, .peer: self.outbox.respond(to: origin, with: response)
         case .statement(let id, let part):
-            self.requests.statements.take(answer, of: part, to: id)
+            self.requests.statements.handleResponse(response, of: part, to: id)
             self.advanceStatement(id)
-        case .asker(let node, let call):
-            self.outbox.send(.operationAnswer(call: call, OperationAnswer(answer)), to: node)
+        case .peerStatement(let node, let call):
+            self.outbox.send(.operationResponse(call: call, ForwardedResponse(response)), to: node)
         }
     }
 
-    // MARK: Strong tables
+    // MARK: MRSC tables
 
-    /// Passes a request to the shared log of a partition that is led here.
-    mutating func submit(_ request: StrongDesk.Request, _ group: PartitionReplica) {
-        let refusal = self.strong.submit(request, group, &self.gate, self.catalog, &self.turn)
-        if let refusal { self.conclude(refusal, group) }
-        self.carryOut(group)
+    /// Submits a request to the shared log of a partition that this node leads.
+    mutating func submitToSharedLog(_ request: StrongRequestController.Request, _ group: PartitionReplica) {
+        let rejection = self.strong.submit(request, group, &self.admission, self.catalog, &self.turn)
+        if let rejection { self.performStrongAction(rejection, group) }
+        self.executeOutputs(of: group)
     }
 
-    mutating func conclude(_ conclusion: StrongDesk.Conclusion, _ group: PartitionReplica?) {
-        switch conclusion {
-        case .tell(let pending, let index):
-            guard let group else { return self.tell(pending) }
+    mutating func performStrongAction(_ action: StrongRequestController.Action, _ group: PartitionReplica?) {
+        switch action {
+        case .respond(let pending, let index):
+            guard let group else { return self.sendResponse(pending) }
             guard let index else { return self.acknowledge(pending, of: group) }
-            self.wait(for: index, in: group, pending)
-        case .begin(.operation(let operation, let origin, let deadline), isFenced: false):
+            self.respondWhenApplied(index, in: group, with: pending)
+        case .retry(.operation(let operation, let origin, let deadline), isFenced: false):
             self.park(operation, origin, deadline)
-        case .begin(.work(_, _, let origin), isFenced: false):
-            self.workFinished(origin, .notLeader(hint: nil))
-        case .begin(let request, isFenced: true):
+        case .retry(.work(_, _, let origin), isFenced: false):
+            self.sendWorkResult(origin, .notLeader(hint: nil))
+        case .retry(let request, isFenced: true):
             self.strong.isFenced = true
             defer { self.strong.isFenced = false }
             switch request {
@@ -297,7 +299,7 @@ extension Node {
 
     // MARK: Statements
 
-    /// Begins what a client asked in PartiQL; most SELECTs are a GetItem, and go on as one.
+    /// Starts a PartiQL request; a SELECT of a single item is routed as a GetItem.
     private mutating func beginStatement(
         _ statement: StatementOperation,
         _ operation: Operation,
@@ -306,81 +308,83 @@ extension Node {
     ) throws(ServiceError) {
         if case .point(let point) = statement,
             let position = self.catalog.position(named: point.read.table),
-            let get = point.get(self.catalog.tables[position].schema)
+            let get = point.getItemRequest(for: self.catalog.tables[position].schema)
         {
             return self.route(.getItem(get), origin, retryUntil: retryUntil)
         }
         let find = { [catalog] (name: String) in catalog.servingTable(named: name) }
-        if !self.knowsAllTables, statement.tables.contains(where: { find($0) == nil }) {
+        if !self.isCatalogCurrent, statement.tables.contains(where: { find($0) == nil }) {
             return self.confirmMissing(operation, origin, retryUntil)
         }
         if case .one(let request) = statement, case .select(let selection) = request.statement,
-            let table = find(selection.source.table), self.doubts(selection.source.index, of: table)
+            let table = find(selection.source.table), self.needsCatalogCheck(forIndex: selection.source.index, of: table)
         {
             return self.confirmMissing(operation, origin, retryUntil)
         }
-        var run = try StatementRun(statement, origin, deadline: retryUntil, find)
-        if let bug = self.settings.bug { run.forget(bug) }
+        var run = try StatementExecution(statement, origin, deadline: retryUntil, find)
+        if let bug = self.settings.bug { run.inject(bug) }
         self.advanceStatement(self.requests.statements.begin(run))
     }
 
-    /// Asks for what a statement needs next, or answers its client.
+    /// Issues a statement's next operations, or responds to its client if it has finished.
     private mutating func advanceStatement(_ id: UInt64) {
-        let (requests, deadline) = self.requests.statements.next(of: id, now: self.turn.now)
+        let (requests, deadline) = self.requests.statements.nextOperations(of: id, now: self.turn.now)
         for (origin, operation) in requests {
             self.route(operation, origin, retryUntil: deadline)
         }
-        if let (origin, answer) = self.requests.statements.end(id) { self.answer(origin, answer) }
+        if let (origin, response) = self.requests.statements.removeIfFinished(id) { self.respond(to: origin, with: response) }
     }
 
-    /// Takes in what a statement of another node needs.
-    mutating func take(_ request: [UInt8], askedBy node: NodeID, _ call: UInt64) {
-        let origin = Origin.asker(node, call: call)
-        if request.first == HistoryQuery.mark { return self.answer(historyQuery: request, origin) }
+    /// Handles an operation that a statement on another node issued.
+    mutating func handleStatementRequest(_ request: [UInt8], from node: NodeID, call: UInt64) {
+        let origin = Origin.peerStatement(node, call: call)
+        if request.first == HistoryQuery.tag { return self.handleHistoryQuery(request, from: origin) }
         guard let operation = try? Operation(decoding: request), !operation.isStatement else {
             return self.fail(origin, .internalServer)
         }
-        self.begin(operation, origin)
+        self.handleOperation(operation, from: origin)
     }
 
-    // MARK: Tables this node does not know
+    // MARK: Unknown tables
 
-    /// A table that is unknown here is unknown to the region.
-    var knowsAllTables: Bool {
+    /// Whether the local catalog is current, so that a table missing from it does not exist.
+    var isCatalogCurrent: Bool {
         self.requests.fencedVersion != nil || self.leadsCatalog(now: self.turn.now)
             || self.settings.bug == .staleMapAccepted
     }
 
-    /// Whether an index cannot be read by this copy of the catalog, which may be behind.
-    func doubts(_ index: String?, of table: TableRecord) -> Bool {
+    /// Returns whether an index may appear unreadable only because the local catalog is stale.
+    func needsCatalogCheck(forIndex index: String?, of table: TableRecord) -> Bool {
         guard let index, table.options.local(named: index) == nil else { return false }
         let status = table.options.global(named: index)?.status ?? .creating
-        return status == .creating && !self.knowsAllTables
+        return status == .creating && !self.isCatalogCurrent
     }
 
-    /// The table is unknown here, or not serving: this copy of the catalog may be behind, so the
-    /// catalog's leader is asked before the client is refused.
+    /// Rejects an operation on a table that is missing or not serving.
+    ///
+    /// If the local catalog may be stale, the node first catches up with the catalog leader and
+    /// routes the operation again.
     mutating func confirmMissing(
         _ operation: Operation,
         _ origin: Origin,
         _ retryUntil: Instant,
         _ error: ServiceError = .requestedResourceNotFound
     ) {
-        if self.knowsAllTables { return self.fail(origin, error) }
+        if self.isCatalogCurrent { return self.fail(origin, error) }
         guard let leader = self.catalogLeader, leader != self.settings.id,
             self.turn.peers.isReachable(leader, now: self.turn.now)
         else { return self.park(operation, origin, retryUntil) }
-        let kind = Call.Kind.fence(origin, operation, retryUntil: retryUntil)
-        let call = self.requests.call(leader, kind, until: retryUntil)
+        let kind = PeerCall.Kind.fence(origin, operation, retryUntil: retryUntil)
+        let call = self.requests.registerCall(leader, kind, until: retryUntil)
         self.outbox.send(.catalogFence(call: call), to: leader)
     }
 
-    mutating func fence(for node: NodeID, _ call: UInt64) {
+    mutating func handleCatalogFence(from node: NodeID, call: UInt64) {
         let index = self.leadsCatalog(now: self.turn.now) ? self.catalog.version : nil
         self.outbox.send(.catalogFenced(call: call, index: index), to: node)
     }
 
-    mutating func fenced(_ call: Call, _ index: UInt64?) {
+    mutating func handleFenceResponse(_ call: PeerCall, index: UInt64?) {
         guard case .fence(let origin, let operation, let retryUntil) = call.kind else { return }
         guard let index else { return self.park(operation, origin, retryUntil) }
         guard self.catalog.version < index else {
@@ -393,8 +397,8 @@ extension Node {
         )
     }
 
-    /// Operations whose fence the local catalog has now reached.
-    mutating func catalogAdvanced() {
+    /// Retries the operations whose fence the local catalog has reached.
+    mutating func resumeFencedRequests() {
         for entry in self.requests.takeAwaiting() {
             if entry.version <= self.catalog.version {
                 self.requests.fencedVersion = entry.version

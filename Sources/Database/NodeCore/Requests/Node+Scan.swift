@@ -15,21 +15,21 @@ extension Node {
     ) throws(ServiceError) {
         let plan = try ScanPlan(request)
         guard let table = self.catalog.servingTable(named: request.table),
-            !self.doubts(request.index, of: table)
+            !self.needsCatalogCheck(forIndex: request.index, of: table)
         else { return self.confirmMissing(operation, origin, retryUntil) }
         try table.schema.checkPaths(of: plan.projection, plan.filter)
         if let index = request.index {
             try table.rejectVectorIndex(index, isQuery: false, isConsistent: request.consistentRead)
         }
-        let view = try ReadView(request.index, of: table)
-        let fetches = try view.fetches(
+        let view = try ReadTarget(request.index, of: table)
+        let fetches = try view.needsItemFetch(
             request.select,
             plan.projection,
             isConsistent: request.consistentRead
         )
         let tokens = request.segment?.tokens ?? (first: 0, last: .max)
         let after = try request.exclusiveStartKey.map { (start) throws(ServiceError) in
-            try view.start(start).bytes
+            try view.startKey(start).bytes
         }
         if let after, !(tokens.first...tokens.last).contains(view.token(after)) {
             throw .wrongSegment(request.segment)
@@ -51,7 +51,7 @@ extension Node {
             after: after,
             deadline: retryUntil
         )
-        self.coordinate(.scan(scan))
+        self.startCoordinator(.scan(scan))
     }
 }
 

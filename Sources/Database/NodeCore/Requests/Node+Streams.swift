@@ -21,30 +21,30 @@ extension Node {
                 return self.confirmMissing(operation, origin, retryUntil, .noStream(name.arn))
             }
             let summary = table.summary(ofStream: stream.enabledAt, in: self.settings.regionName)
-            let coordinator = StreamCoordinator(
+            let coordinator = DescribeStreamCoordinator(
                 origin,
                 StreamDetails(summary, .enabling, stream.view, table.schema),
                 isCurrent: table.settings.stream == stream,
                 after: after,
                 parent: parent,
                 limit: limit,
-                self.catalog.writers(of: table.id).map(\.id),
+                self.catalog.partitionsWithWrites(of: table.id).map(\.id),
                 deadline: retryUntil
             )
-            self.coordinate(.stream(coordinator))
+            self.startCoordinator(.stream(coordinator))
         case .iterator(let name, let shard, let start):
             guard let (table, stream) = self.stream(name) else {
                 return self.confirmMissing(operation, origin, retryUntil, .streamAbsent)
             }
-            let partition = self.catalog.groups(of: table.id).first {
+            let partition = self.catalog.raftGroups(of: table.id).first {
                 UInt32(truncatingIfNeeded: $0.id.number) == shard?.partition
             }
             guard let shard else { throw .shardAbsent }
             guard let partition else {
-                // Another node may have told of a split that this one has not heard of.
+                // The shard may come from a split that this node has not applied yet.
                 return self.confirmMissing(operation, origin, retryUntil, .shardAbsent)
             }
-            guard let group = self.leader(of: partition, operation, origin, retryUntil) else {
+            guard let group = self.leaderOrForward(of: partition, operation, origin, retryUntil) else {
                 return
             }
             do throws(ServiceError) {
@@ -67,12 +67,12 @@ extension Node {
 
     /// Returns the live or deleted table of this name that has a stream with this label.
     public func table(named name: String, withStream label: String) -> TableRecord? {
-        self.catalog.streamedTables(named: name).first { $0.stream(labeled: label) != nil }
+        self.catalog.liveOrSealedTables(named: name).first { $0.stream(labeled: label) != nil }
     }
 
-    private func stream(_ name: ResourceName) -> (TableRecord, StreamDescription)? {
+    private func stream(_ name: DynamoResourceARN) -> (TableRecord, StreamDescription)? {
         guard name.region == self.settings.regionName else { return nil }
-        for table in self.catalog.streamedTables(named: name.table) {
+        for table in self.catalog.liveOrSealedTables(named: name.table) {
             let keptFor = self.settings.shards.keptFor
             if let stream = table.stream(name, at: self.turn.wall, keptFor: keptFor) {
                 return (table, stream)
@@ -81,16 +81,16 @@ extension Node {
         return nil
     }
 
-    /// The leader of a partition, if it is here; else the operation is on its way to it.
-    private mutating func leader(
+    /// Returns a partition's local leader, or forwards the operation and returns nil.
+    private mutating func leaderOrForward(
         of partition: PlacedPartition,
         _ operation: Operation,
         _ origin: Origin,
         _ retryUntil: Instant
     ) -> PartitionReplica? {
-        if let group = self.answering(partition.id) { return group }
-        let node = self.workNode(for: partition)
-        self.send(operation, origin, to: node, retryUntil: retryUntil)
+        if let group = self.leaseholder(of: partition.id) { return group }
+        let node = self.forwardingTarget(for: partition)
+        self.forward(operation, origin, to: node, retryUntil: retryUntil)
         return nil
     }
 
@@ -111,15 +111,15 @@ extension Node {
             throw ServiceError(.expiredIterator, text)
         }
         let id = PartitionID(iterator.partition)
-        guard let partition = self.catalog.place(of: id),
+        guard let partition = self.catalog.placement(of: id),
             let table = self.catalog.table(streamedBy: id)
         else { return self.confirmMissing(operation, origin, retryUntil, .streamAbsent) }
-        guard let group = self.leader(of: partition, operation, origin, retryUntil) else { return }
+        guard let group = self.leaderOrForward(of: partition, operation, origin, retryUntil) else { return }
         do throws(ServiceError) {
             let response = try self.shardReader.records(iterator, limit, of: table, group)
             if case .records(let records, _) = response {
                 let bytes = records.reduce(0) { $0 + $1.size }
-                self.gate.usage.returned(records: records.count, bytes: bytes, of: table.id)
+                self.admission.usage.recordStreamRead(records: records.count, bytes: bytes, of: table.id)
             }
             self.succeed(origin, .stream(response))
         } catch {

@@ -6,76 +6,76 @@ import Primitives
 import Raft
 import RaftGroups
 
-/// Parts of operations, carried out by the replica of one partition.
+/// Executes one partition's part of a multi-partition operation.
 extension Node {
-    /// Does what a coordinator, here or elsewhere, asks of a partition.
+    /// Executes work for a local or remote coordinator.
     mutating func perform(_ work: PartitionWork, on partition: PartitionID, for origin: WorkOrigin)
     {
-        if let group = self.sharing(work, partition),
-            work.isWrite || self.strong.holdsBack(readOf: group, self.settings.bug)
+        if let group = self.sharedLogLeader(for: work, in: partition),
+            work.isWrite || self.strong.needsFence(forReadOf: group, self.settings.bug)
         {
-            return self.submit(.work(work, partition, origin), group)
+            return self.submitToSharedLog(.work(work, partition, origin), group)
         }
         guard let group = self.replica(for: work, partition) else {
             let leader = self.groups[partition]?.leader?.node
-            return self.workFinished(origin, .notLeader(hint: leader))
+            return self.sendWorkResult(origin, .notLeader(hint: leader))
         }
-        self.answer(origin, self.reply(to: work, group), group)
+        self.respondWhenReady(origin, self.executeWork(work, on: group), group)
     }
 
-    /// The replica here that may do some work now, or nil.
+    /// Returns the local replica if it can execute the work now.
     func replica(for work: PartitionWork, _ partition: PartitionID) -> PartitionReplica? {
         switch work {
         case .read(_, let isConsistent), .page(_, let isConsistent):
-            return self.readable(partition, isConsistent)
+            return self.readableReplica(of: partition, isConsistent: isConsistent)
         case .write(let table, _, _):
-            // Of a table that leaves the region nothing more is taken in: it has told that all it
-            // had is passed on.
-            guard let group = self.writable(partition), group.home == table else { return nil }
+            // A table that is leaving the region accepts no writes, because it may have reported
+            // that all its changes are replicated.
+            guard let group = self.writableReplica(of: partition), group.home == table else { return nil }
             return self.catalog.serves(table) ? group : nil
-        case .shards: return self.answering(partition)
-        case .index: return self.writable(partition)
-        case .bequest:
-            // That it answers is taken for a sign that it can open.
-            guard let group = self.led(partition) else { return nil }
-            return group.leads(self.turn.peers, now: self.turn.now) ? group : nil
-        case .transaction: return self.led(partition)
+        case .shards: return self.leaseholder(of: partition)
+        case .index: return self.writableReplica(of: partition)
+        case .transferBatch:
+            // The parent treats a response as evidence that the child can open.
+            guard let group = self.localLeader(of: partition) else { return nil }
+            return group.isActiveLeader(self.turn.peers, now: self.turn.now) ? group : nil
+        case .transaction: return self.localLeader(of: partition)
         }
     }
 
-    private mutating func reply(to work: PartitionWork, _ group: PartitionReplica) -> WorkReply {
+    private mutating func executeWork(_ work: PartitionWork, on group: PartitionReplica) -> WorkReply {
         switch work {
         case .read(let keys, let isConsistent):
             return WorkReply(
-                self.gate.read(keys, isConsistent: isConsistent, group, self.catalog, &self.turn)
+                self.admission.read(keys, isConsistent: isConsistent, group, self.catalog, &self.turn)
             )
         case .page(let range, let isConsistent):
             return WorkReply(
-                self.gate.page(range, isConsistent: isConsistent, group, self.catalog, &self.turn)
+                self.admission.scanPage(range, isConsistent: isConsistent, group, self.catalog, &self.turn)
             )
         case .write(_, let writes, let isCounted):
-            return self.gate.write(writes, isCounted: isCounted, group, self.catalog, &self.turn)
+            return self.admission.write(writes, isCounted: isCounted, group, self.catalog, &self.turn)
         case .shards: return WorkReply(.shards(group.shards))
         case .index(let batch):
-            let reply = group.take(batch, &self.turn)
-            if case .written = reply.result { self.gate.tookIn(batch, group) }
+            let reply = group.receiveIndexBatch(batch, &self.turn)
+            if case .written = reply.result { self.admission.recordIndexLoad(batch, group) }
             return reply
-        case .bequest(let bequest): return group.take(bequest, &self.turn)
+        case .transferBatch(let transferBatch): return group.receiveTransferBatch(transferBatch, &self.turn)
         case .transaction(let work): return self.perform(work, group)
         }
     }
 
-    /// The leader here of a strong table's partition, for work that passes its shared log.
-    func sharing(_ work: PartitionWork, _ partition: PartitionID) -> PartitionReplica? {
+    /// Returns the local leader if the work must go through an MRSC table's shared log.
+    func sharedLogLeader(for work: PartitionWork, in partition: PartitionID) -> PartitionReplica? {
         guard self.features.hasStrongTables, let group = self.groups[partition: partition],
-            group.serves,
+            group.isReadyLeader,
             group.isStrong
         else { return nil }
         switch work {
         case .read(_, let isConsistent), .page(_, let isConsistent):
             return isConsistent ? group : nil
         case .write(let table, _, _): return group.home == table ? group : nil
-        case .index, .bequest, .transaction, .shards: return nil
+        case .index, .transferBatch, .transaction, .shards: return nil
         }
     }
 
@@ -87,56 +87,56 @@ extension Node {
             // This copy of the catalog may be behind.
             return .notLeader
         }
-        let reply = self.gate.perform(work, group, self.catalog, &self.turn)
-        if case .noteToken = work { self.requests.tokensNoted.insert(group.id) }
-        if case .transaction(.settled(let decided)) = reply.result {
-            self.requests.transactions.recovered(decided.map(\.id), group.home)
+        let reply = self.admission.perform(work, group, self.catalog, &self.turn)
+        if case .recordToken = work { self.requests.unrecordedTokens.insert(group.id) }
+        if case .transaction(.resolved(let decided)) = reply.result {
+            self.requests.transactions.countRecovered(decided.map(\.id), in: group.home)
         }
         return reply
     }
 
-    /// Tells a leader's reply once that may be told.
-    mutating func answer(_ origin: WorkOrigin, _ reply: WorkReply, _ group: PartitionReplica) {
-        // Nobody waits for it.
+    /// Sends a leader's reply once the log entry that it depends on is applied.
+    mutating func respondWhenReady(_ origin: WorkOrigin, _ reply: WorkReply, _ group: PartitionReplica) {
+        // Call ID zero means that the sender expects no response.
         if case .peer(_, call: 0) = origin { return }
         switch reply.condition {
         case .none: self.acknowledge(.work(origin, reply.result), of: group)
         case .applied(let index):
-            self.wait(for: index, in: group, .work(origin, reply.result))
-        case .restsOn(let index):
-            group.wait(under: index, self.ticket(for: .work(origin, reply.result)))
+            self.respondWhenApplied(index, in: group, with: .work(origin, reply.result))
+        case .dependsOn(let index):
+            group.addLeaseWaiter(at: index, self.ticket(for: .work(origin, reply.result)))
         }
     }
 
-    mutating func workFinished(_ origin: WorkOrigin, _ result: WorkResult) {
+    mutating func sendWorkResult(_ origin: WorkOrigin, _ result: WorkResult) {
         switch origin {
         case .part(let coordinator, let part):
-            self.partDone(coordinator, part, result)
+            self.handlePartResult(of: coordinator, part: part, result)
         case .peer(let node, let call):
             self.outbox.send(.workDone(call: call, result), to: node)
         case .feed(let part):
-            self.feedPartDone(part, result)
+            self.handleFeedResult(part, result)
         }
     }
 
-    mutating func workDone(_ call: Call, _ result: WorkResult) {
-        // Who names itself has only too much to send.
+    mutating func handleWorkResult(_ call: PeerCall, _ result: WorkResult) {
+        // A node that redirects to itself is still the leader; its send queue is just full.
         if case .notLeader(let leader) = result, leader != call.node,
-            let partition = call.partition.flatMap({ self.catalog.place(of: $0) })
+            let partition = call.partition.flatMap({ self.catalog.placement(of: $0) })
         {
-            let replicas = self.catalog.holders(of: partition).map(\.node)
-            self.requests.leaderHints.refused(
-                partition.id,
+            let replicas = self.catalog.allReplicas(of: partition).map(\.node)
+            self.requests.leaderHints.recordRejection(
+                of: partition.id,
                 by: call.node,
-                leader,
+                leader: leader,
                 among: replicas.filter { self.turn.peers.isReachable($0, now: self.turn.now) }
             )
         }
         if case .feed(let part) = call.kind {
-            return self.feedPartDone(part, result)
+            return self.handleFeedResult(part, result)
         }
         guard case .part(let coordinator, let part) = call.kind else { return }
-        self.partDone(coordinator, part, result)
+        self.handlePartResult(of: coordinator, part: part, result)
     }
 }
 

@@ -5,13 +5,13 @@ import Primitives
 import Raft
 import RaftGroups
 
-/// What a partition's replica does for scans and batches: work in, a reply out.
+/// Executes a partition's part of scans and batches.
 extension PartitionReplica {
     /// One page of a scan over a range of keys, unfiltered.
     func scan(_ range: ScanRange, _ turn: inout Turn) -> WorkResult {
         guard self.partition.range.covers(range.keys) else { return .failed }
         do throws(StoreError) {
-            let page = try self.page(RangeRead(range), &turn)
+            let page = try self.readPage(RangeRead(range), &turn)
             return .page(
                 items: page.items.map(\.bytes),
                 next: page.end == .exhausted ? nil : page.last?.bytes,
@@ -23,12 +23,11 @@ extension PartitionReplica {
         }
     }
 
-    /// The writes of a batch that fall to the partition; one answer when all are applied.
+    /// Proposes the partition's writes of a batch, with one reply for all of them.
     ///
-    /// What stands behind a write that is refused, or behind the one that takes the last of
-    /// `unitsMax`, is not proposed.
+    /// It stops at the first rejected write, or after the write that exhausts `unitsMax`.
     ///
-    /// - Returns: also what each write took that was made.
+    /// - Returns: The reply and the cost of each accepted write.
     func write(
         _ writes: ArraySlice<RecordWrite>,
         unitsMax: Int,
@@ -38,63 +37,63 @@ extension PartitionReplica {
         -> (WorkReply, [WriteCost])
     {
         var batch = ProposedWrites()
-        var refusal: ServiceError?
+        var rejection: ServiceError?
         for write in writes where batch.units < unitsMax {
             do throws(ServiceError) {
                 try self.propose(write, &batch, &turn)
             } catch {
-                refusal = error
+                rejection = error
                 break
             }
         }
-        return (self.reply(to: batch, refusal, isCounted: isCounted, turn), batch.costs)
+        return (self.reply(to: batch, rejection, isCounted: isCounted, turn), batch.costs)
     }
 
     private func reply(
         to batch: ProposedWrites,
-        _ refusal: ServiceError?,
+        _ rejection: ServiceError?,
         isCounted: Bool,
         _ turn: Turn
     ) -> WorkReply {
-        let isAlone = self.leadsAlone(turn.peers, now: turn.now)
-        let isTooLarge = refusal?.kind == .itemCollectionSizeLimitExceeded
+        let hasLease = self.hasLeaderLease(turn.peers, now: turn.now)
+        let isTooLarge = rejection?.kind == .itemCollectionSizeLimitExceeded
         let result: WorkResult =
             isTooLarge
             ? .collectionTooLarge : .written(count: batch.count, isCounted ? batch.costs : [])
-        // When an entry of the batch commits, what it found unchanged was the latest.
+        // A committed entry proves leadership, which also validates the batch's no-op writes.
         if let last = batch.last { return WorkReply(result, .applied(last)) }
-        if !isAlone || batch.count == 0 && refusal?.kind == .internalServer { return .notLeader }
-        if batch.count == 0, !isTooLarge, let refusal, refusal.kind != .transactionConflict {
+        if !hasLease || batch.count == 0 && rejection?.kind == .internalServer { return .notLeader }
+        if batch.count == 0, !isTooLarge, let rejection, rejection.kind != .transactionConflict {
             return WorkReply(.failed)
         }
-        return WorkReply(result, batch.dependsOn.map { .restsOn($0) } ?? .none)
+        return WorkReply(result, batch.dependsOn.map { .dependsOn($0) } ?? .none)
     }
 
-    /// Takes in changes for a partition of an index.
-    func take(_ batch: IndexBatch, _ turn: inout Turn) -> WorkReply {
+    /// Proposes changes to a partition of a global index.
+    func receiveIndexBatch(_ batch: IndexBatch, _ turn: inout Turn) -> WorkReply {
         guard self.partition.descriptor.entriesOf != nil else { return WorkReply(.failed) }
-        return self.reply(&turn) { (turn) throws(StoreError) in try self.evaluate(batch, turn) }
+        return self.proposeBatch(&turn) { (turn) throws(StoreError) in try self.evaluate(batch, turn) }
     }
 
-    /// Takes in records of a parent.
-    func take(_ bequest: Bequest, _ turn: inout Turn) -> WorkReply {
-        self.reply(&turn) { (turn) throws(StoreError) in try self.evaluate(bequest, turn) }
+    /// Proposes records received from a parent partition.
+    func receiveTransferBatch(_ batch: TransferBatch, _ turn: inout Turn) -> WorkReply {
+        self.proposeBatch(&turn) { (turn) throws(StoreError) in try self.evaluate(batch, turn) }
     }
 
-    private func reply(
+    private func proposeBatch(
         _ turn: inout Turn,
-        to decide: (Turn) throws(StoreError) -> BatchEvaluated
+        evaluating decide: (Turn) throws(StoreError) -> BatchEvaluation
     ) -> WorkReply {
-        let isIn = WorkResult.written(count: 0, [])
+        let accepted = WorkResult.written(count: 0, [])
         do throws(StoreError) {
             switch try decide(turn) {
-            case .duplicate: return WorkReply(isIn)
-            case .underWay, .malformed: return WorkReply(.failed)
+            case .duplicate: return WorkReply(accepted)
+            case .inFlight, .malformed: return WorkReply(.failed)
             case .proposal(let proposal):
                 guard let index = try? self.propose(proposal, &turn) else {
                     return WorkReply(.failed)
                 }
-                return WorkReply(isIn, .applied(index))
+                return WorkReply(accepted, .applied(index))
             }
         } catch {
             turn.failure = error
@@ -107,7 +106,7 @@ extension PartitionReplica {
         _ batch: inout ProposedWrites,
         _ turn: inout Turn
     ) throws(ServiceError) {
-        let decision: Evaluated
+        let decision: WriteEvaluation
         do throws(WriteError) {
             let request = WriteRequest(
                 put: write.image.map { Item(trusted: $0) },
@@ -129,7 +128,7 @@ extension PartitionReplica {
         case .unchanged(let outcome, let index):
             if let index { batch.dependsOn = max(batch.dependsOn ?? 0, index) }
             batch.add(outcome)
-        case .impossible(let error, let index):
+        case .rejected(let error, let index):
             batch.dependsOn = max(batch.dependsOn ?? 0, index)
             throw ServiceError(error)
         case .conditionFailed: preconditionFailure("a batch has no conditions")
@@ -137,13 +136,13 @@ extension PartitionReplica {
     }
 }
 
-/// How far the writes of a batch have got into a partition's log.
+/// The writes of a batch that have been proposed so far.
 private struct ProposedWrites {
     private(set) var costs: [WriteCost] = []
     private(set) var units = 0
-    /// The last entry of its own; nil while everything was found as it should be.
+    /// The last entry proposed, or nil if all writes were no-ops.
     var last: LogIndex?
-    /// An earlier entry on which that rests.
+    /// The latest earlier entry on which an outcome without its own entry depends.
     var dependsOn: UInt64?
 
     var count: Int { self.costs.count }

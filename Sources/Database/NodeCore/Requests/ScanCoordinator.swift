@@ -6,10 +6,11 @@ import Placement
 import Primitives
 import Throttling
 
-/// Walks partitions in the order of their keys until the page is full: those of a scan, or of a
-/// query whose item collection is split.
+/// Fills one page by reading partitions in key order.
+///
+/// It serves scans, and queries whose item collection spans partitions.
 struct ScanCoordinator {
-    /// What a page is to hold.
+    /// The parameters of the page.
     struct Plan {
         var table: String
         var filter: ConditionExpression?
@@ -20,12 +21,12 @@ struct ScanCoordinator {
         var capacity: ReturnConsumedCapacity
         var fetchesItems = false
         var isBackward = false
-        /// Of a query.
+        /// The key bounds of a query, or nil for a scan.
         var bounds: KeyBounds?
     }
 
     enum Progress {
-        /// The next part can be asked for.
+        /// The next part can be requested.
         case open
         case waiting
         /// No leader was found; tried again on the next tick.
@@ -34,30 +35,30 @@ struct ScanCoordinator {
 
     let origin: Origin
     var plan: Plan
-    let view: ReadView
-    /// Until then it looks for leaders.
+    let view: ReadTarget
+    /// The deadline for finding a leader.
     private(set) var deadline: Instant
     /// Storage key of the last item read.
     private(set) var after: [UInt8]?
-    /// The keys that are still to be read, about; nil when the last partition is read to its end.
-    private(set) var left: KeyRange?
-    /// Those of them that the partition has which is asked.
-    private var asked = KeyRange.whole
+    /// The approximate range left to read, or nil once the last partition is exhausted.
+    private(set) var remaining: KeyRange?
+    /// The part of `remaining` that the current partition holds.
+    private var requested = KeyRange.whole
     var progress = Progress.open
     private var items: [Item] = []
     private var count = 0
     private var scannedCount = 0
     /// Bytes of the items read, before the filter.
     private var bytes = 0
-    /// A page came back full: whatever the sum of bytes, nothing more fits.
+    /// Whether a partition returned a full page, which ends this page regardless of its size.
     private var isFull = false
     private var failure: ServiceError?
 
-    /// Begins with some keys, or behind the storage key `after` among them.
+    /// Starts at the beginning of `keys`, or after the storage key `after`.
     init(
         origin: Origin,
         plan: Plan,
-        view: ReadView,
+        view: ReadTarget,
         keys: KeyRange,
         after: [UInt8]?,
         deadline: Instant
@@ -67,50 +68,50 @@ struct ScanCoordinator {
         self.view = view
         self.deadline = deadline
         self.after = after
-        self.left = keys
+        self.remaining = keys
         // A query of a local index stays within one token, whose partition applies `after`.
         guard let after, view.localNumber == 0 || plan.bounds == nil else { return }
         // Tables with local indexes are cut between tokens only.
-        let place = view.localNumber > 0 ? KeyBoundary(view.token(after)) : KeyBoundary(key: after)
+        let boundary = view.localNumber > 0 ? KeyBoundary(view.token(after)) : KeyBoundary(key: after)
         let rest =
             plan.isBackward
-            ? KeyRange(start: keys.start, end: place) : KeyRange(start: place, end: keys.end)
-        self.left = rest?.intersection(keys)
+            ? KeyRange(start: keys.start, end: boundary) : KeyRange(start: boundary, end: keys.end)
+        self.remaining = rest?.intersection(keys)
     }
 
     private var itemsMax: Int { self.plan.limit ?? .max }
-    private var isDone: Bool { self.left == nil }
+    private var isDone: Bool { self.remaining == nil }
 
     private var isComplete: Bool {
         self.isDone || self.isFull || self.scannedCount >= self.itemsMax
             || self.bytes >= NodeLimits.pageBytes
     }
 
-    mutating func next(_ catalog: Catalog, now: Instant) -> [Coordinator.Work] {
+    mutating func nextWork(_ catalog: Catalog, now: Instant) -> [Coordinator.Work] {
         guard self.progress != .waiting, self.failure == nil, !self.isComplete else { return [] }
         // Each partition of a strong table takes a round trip to another region.
         if self.progress == .open, self.plan.isConsistent,
             catalog.table(self.view.home)?.isStrong == true
         {
-            self.deadline = now + NodeLimits.requestPatience
+            self.deadline = now + NodeLimits.requestTimeout
         }
         if self.progress == .stalled, self.deadline <= now {
             self.failure = .internalServer
             return []
         }
-        guard let left = self.left else { return [] }
-        let partitions = catalog.map.partitions(of: self.view.home, overlapping: left)
+        guard let remaining = self.remaining else { return [] }
+        let partitions = catalog.map.partitions(of: self.view.home, overlapping: remaining)
         guard let partition = self.plan.isBackward ? partitions.last : partitions.first,
-            let asked = partition.range.intersection(left)
+            let requested = partition.range.intersection(remaining)
         else {
             self.failure = .requestedResourceNotFound
             return []
         }
-        // Until somebody is found to read it.
+        // The part stays stalled until it is sent to a replica.
         self.progress = .stalled
-        self.asked = asked
+        self.requested = requested
         var range = ScanRange(
-            keys: asked,
+            keys: requested,
             after: self.after,
             itemsMax: self.itemsMax - self.scannedCount,
             bytesMax: NodeLimits.pageBytes - self.bytes,
@@ -122,8 +123,8 @@ struct ScanCoordinator {
         return [.init(0, partition, page, until: self.deadline)]
     }
 
-    /// Adds a page.
-    mutating func take(_ result: WorkResult, _ catalog: Catalog, _ bug: Bug?) -> Bool {
+    /// Adds a partition's result, and returns whether the next part can be requested at once.
+    mutating func handleResult(_ result: WorkResult, _ catalog: Catalog, _ bug: Bug?) -> Bool {
         var result = result
         if case .notLeader = result {
             guard bug == .scanSkipsPartition else {
@@ -134,7 +135,7 @@ struct ScanCoordinator {
         }
         self.progress = .open
         if case .throttled(let throttle) = result {
-            // What was read is paid for: it is a page, and the next one is refused.
+            // Return the items already charged as a page; the next request is throttled.
             if self.scannedCount > 0 { self.isFull = true } else { self.failure = .init(throttle) }
             return false
         }
@@ -142,10 +143,10 @@ struct ScanCoordinator {
             self.failure = .internalServer
             return false
         }
-        // What was read of a table that is gone may be a part of it only.
+        // A read of a deleted table may be incomplete.
         guard catalog.map.partitions(of: self.view.home) != nil else {
             if bug == .scanEndsWithTable {
-                self.left = nil
+                self.remaining = nil
             } else {
                 self.failure = .requestedResourceNotFound
             }
@@ -159,11 +160,11 @@ struct ScanCoordinator {
         if let next {
             self.after = next
             self.isFull = true
-        } else if let left = self.left {
-            self.left =
+        } else if let remaining = self.remaining {
+            self.remaining =
                 self.plan.isBackward
-                ? KeyRange(start: left.start, end: self.asked.start)
-                : self.asked.end.flatMap { KeyRange(start: $0, end: left.end) }
+                ? KeyRange(start: remaining.start, end: self.requested.start)
+                : self.requested.end.flatMap { KeyRange(start: $0, end: remaining.end) }
         }
         return true
     }
@@ -180,14 +181,14 @@ struct ScanCoordinator {
         }
     }
 
-    /// What a page costs for which no partition had anything; nothing for any other.
-    var bill: [Charge] {
+    /// The minimum charge for an empty page; the partitions charge all other pages.
+    var charges: [CapacityCharge] {
         guard self.failure == nil, self.bytes == 0 else { return [] }
         let halfUnits = Capacity.readHalfUnits(bytes: 0, isConsistent: self.plan.isConsistent)
-        return [Charge(.read, halfUnits: halfUnits, to: self.view.home)]
+        return [CapacityCharge(.read, halfUnits: halfUnits, to: self.view.home)]
     }
 
-    var answer: Answer? {
+    var response: OperationOutcome? {
         if let failure = self.failure { return .failure(failure) }
         guard self.progress != .waiting, self.isComplete else { return nil }
         let isAtLimit = self.plan.limit.map { self.scannedCount >= $0 } ?? false
@@ -210,7 +211,7 @@ extension ScanCoordinator.Plan {
         count: Int,
         scanned: (count: Int, bytes: Int),
         last: [UInt8]?,
-        _ view: ReadView
+        _ view: ReadTarget
     ) -> PageResponse {
         var response = PageResponse(
             items: self.countsOnly ? nil : items,
@@ -218,7 +219,7 @@ extension ScanCoordinator.Plan {
             scannedCount: scanned.count
         )
         if let last = last.map({ ItemKey(trusted: $0) }),
-            self.bounds.map({ view.goesOn(after: last, $0, isBackward: self.isBackward) }) != false
+            self.bounds.map({ view.canContinue(after: last, $0, isBackward: self.isBackward) }) != false
         {
             response.lastEvaluatedKey = view.keyItem(last)
         }

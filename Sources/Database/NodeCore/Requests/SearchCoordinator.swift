@@ -46,7 +46,7 @@ struct SearchCoordinator {
         guard let record = table.options.global(named: request.index),
             let index = record.definition.vector, record.status != .deleting
         else { throw .noIndex(request.index) }
-        guard record.serves else {
+        guard record.isQueryable else {
             throw .validation("Cannot search backfilling vector index: \(request.index)")
         }
         guard request.vector.count == index.dimensions else {
@@ -77,13 +77,13 @@ struct SearchCoordinator {
                 end: KeyBoundary(key: bounds.to)
             )
         } catch {
-            throw .key(error)
+            throw .invalidKey(error)
         }
     }
 
-    mutating func next(_ catalog: Catalog, now: Instant) -> [Coordinator.Work] {
+    mutating func nextWork(_ catalog: Catalog, now: Instant) -> [Coordinator.Work] {
         guard self.progress != .waiting, self.failure == nil, let remaining else { return [] }
-        if self.progress == .open { self.deadline = now + NodeLimits.requestPatience }
+        if self.progress == .open { self.deadline = now + NodeLimits.requestTimeout }
         self.progress = .stalled
         guard now < self.deadline else {
             self.failure = .internalServer
@@ -108,7 +108,7 @@ struct SearchCoordinator {
     }
 
     /// Ranks a page, and returns whether the next one can be requested at once.
-    mutating func take(_ result: WorkResult, _ catalog: Catalog) -> Bool {
+    mutating func handleResult(_ result: WorkResult, _ catalog: Catalog) -> Bool {
         self.progress = .stalled
         if case .notLeader = result { return false }
         guard case .page(let entries, let next, let bytes) = result else {
@@ -138,8 +138,8 @@ struct SearchCoordinator {
         }
         let distance = self.index.distance
         let score = distance.score(self.request.vector, vector)
-        let place = self.matches.lastIndex { !distance.isCloser(score, than: $0.score) }
-        let rank = place.map { $0 + 1 } ?? 0
+        let position = self.matches.lastIndex { !distance.isCloser(score, than: $0.score) }
+        let rank = position.map { $0 + 1 } ?? 0
         guard rank < self.request.topK else { return }
         if self.matches.count == self.request.topK { self.matches.removeLast() }
         self.matches.insert(Match(item: entry, score: score), at: rank)
@@ -154,7 +154,7 @@ struct SearchCoordinator {
 
     var isOver: Bool { self.failure != nil || self.remaining == nil }
 
-    var answer: Answer? {
+    var response: OperationOutcome? {
         if let failure = self.failure { return .failure(failure) }
         guard self.isOver else { return nil }
         let results = self.matches.map { (item: self.result(of: $0.item), score: $0.score) }
@@ -181,7 +181,7 @@ extension Node {
     ) throws(ServiceError) {
         let expressions = try request.expressions()
         guard let table = self.catalog.servingTable(named: request.table),
-            !self.doubts(request.index, of: table)
+            !self.needsCatalogCheck(forIndex: request.index, of: table)
         else { return self.confirmMissing(operation, origin, retryUntil) }
         try table.schema.checkPaths(of: expressions.1)
         let search = try SearchCoordinator(
@@ -191,7 +191,7 @@ extension Node {
             origin: origin,
             deadline: retryUntil
         )
-        self.coordinate(.search(search))
+        self.startCoordinator(.search(search))
     }
 }
 

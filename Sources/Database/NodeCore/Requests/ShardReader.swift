@@ -6,13 +6,13 @@ import PartitionStore
 import Primitives
 import RaftGroups
 
-/// Answers for a shard whose partition is led here: iterators, and the records behind them.
+/// Serves GetShardIterator and GetRecords on the leader of a shard's partition.
 struct ShardReader {
     let region: RegionID
     let regionName: String
     let now: WallTime
 
-    /// An iterator names a strand above the log entry that opened its shard.
+    /// An iterator stores the strand in the bits above the log index that opened its shard.
     private static let strandShift: UInt64 = 48
 
     // MARK: Iterators
@@ -25,14 +25,14 @@ struct ShardReader {
         _ group: PartitionReplica
     ) throws(ServiceError) -> StreamResponse {
         func strand(of shard: StreamShard) -> Int? {
-            shard.strands.indices.first {
-                ShardName(openedAt: shard.openedAt(strand: $0), partition: partition.number) == name
+            shard.subShards.indices.first {
+                ShardName(openedAt: shard.openedAt(subShard: $0), partition: partition.number) == name
             }
         }
         guard let shard = group.shards.first(where: { strand(of: $0) != nil }),
-            let place = strand(of: shard), shard.stream.enabledAt == stream.enabledAt
+            let strandIndex = strand(of: shard), shard.stream.enabledAt == stream.enabledAt
         else { throw .shardAbsent }
-        let settled = group.partition.settled.index
+        let settled = group.partition.storeCursor.index
         let last = shard.end ?? settled
         let position: StreamPosition
         var since = WallTime(nanoseconds: 0)
@@ -43,11 +43,11 @@ struct ShardReader {
             let end = StreamPosition(entry: last + 1)
             position = min(end, group.firstHidden ?? end)
         case .at(let number), .after(let number):
-            let asked = shard.position(of: number)
-            guard (shard.start...last).contains(asked.entry) else {
+            let requested = shard.position(of: number)
+            guard (shard.start...last).contains(requested.entry) else {
                 throw .validation("Invalid SequenceNumber for the shard")
             }
-            if case .after = start { position = asked.next } else { position = asked }
+            if case .after = start { position = requested.next } else { position = requested }
         case .time(let time):
             do throws(StreamReadError) {
                 let found = try group.position(inShard: shard.start, at: time)
@@ -57,7 +57,7 @@ struct ShardReader {
                 throw .internalServer
             }
         }
-        let number = shard.start | UInt64(place) << Self.strandShift
+        let number = shard.start | UInt64(strandIndex) << Self.strandShift
         return .iterator(self.iterator(partition, number, position, since, stream.arn))
     }
 
@@ -81,7 +81,7 @@ struct ShardReader {
 
     // MARK: Records
 
-    /// A page of a shard from an iterator on.
+    /// Reads a page of a shard, starting at an iterator.
     func records(
         _ iterator: ShardIterator,
         _ limit: Int,
@@ -89,16 +89,16 @@ struct ShardReader {
         _ group: PartitionReplica
     ) throws(ServiceError) -> StreamResponse {
         let shards = group.partition.streams.all
-        let place = Int(iterator.shard >> Self.strandShift)
+        let strandIndex = Int(iterator.shard >> Self.strandShift)
         let start = iterator.shard & (1 << Self.strandShift - 1)
-        guard let shard = shards.first(where: { $0.start == start }), place < shard.strands.count
+        guard let shard = shards.first(where: { $0.start == start }), strandIndex < shard.subShards.count
         else {
-            let isTrimmed = shards.first.map { start < $0.start } ?? group.kin.isRetired
+            let isTrimmed = shards.first.map { start < $0.start } ?? group.lineage.isRetired
             throw isTrimmed
                 ? ServiceError(.trimmedDataAccess, "The shard's records are no longer kept.")
                 : .shardAbsent
         }
-        let stream = table.everyStream.first { $0.enabledAt == shard.stream.enabledAt }
+        let stream = table.allStreams.first { $0.enabledAt == shard.stream.enabledAt }
         let arn = stream.map { table.summary(ofStream: $0.enabledAt, in: self.regionName).arn }
         // The gateway has authorized the request against the stream that the iterator names.
         guard iterator.stream == nil || iterator.stream == arn else {
@@ -115,11 +115,11 @@ struct ShardReader {
         } catch {
             throw .internalServer
         }
-        // The log may hold more than the stream is to show.
+        // The log may hold more images than the stream's view type exposes.
         let images = stream.map { shard.images.intersection(StreamImages($0.view)) }
-        // Times never fall along a log: behind the first that is wanted all are.
+        // Times never decrease along a log, so only a prefix needs to be dropped.
         let wanted = page.records.drop { $0.at < iterator.since }
-        let changes = wanted.filter { shard.strands[place].keys.contains($0.key.bytes) }.map {
+        let changes = wanted.filter { shard.subShards[strandIndex].keys.contains($0.key.bytes) }.map {
             StreamedChange($0, shard, images ?? shard.images, table.schema, in: self.regionName)
         }
         let since = wanted.isEmpty ? iterator.since : WallTime(nanoseconds: 0)
@@ -131,7 +131,7 @@ struct ShardReader {
 }
 
 extension StreamedChange {
-    /// A change as a stream with these images tells it.
+    /// Creates the stream record of a change, with the given images.
     init(
         _ record: StreamRecord,
         _ shard: StreamShard,
@@ -140,10 +140,10 @@ extension StreamedChange {
         in region: String
     ) {
         self.init(
-            record.event.shown,
+            record.event.apiEvent,
             region: region,
             sequence: shard.sequence(of: record.position),
-            stamp: record.stamp,
+            timestamp: record.timestamp,
             at: record.at,
             StreamView(images),
             key: record.key.keyItem(schema),
@@ -155,7 +155,7 @@ extension StreamedChange {
 }
 
 extension StreamEvent {
-    fileprivate var shown: StreamedChange.Event {
+    fileprivate var apiEvent: StreamedChange.Event {
         switch self {
         case .insert: .insert
         case .modify: .modify

@@ -4,29 +4,29 @@ public import Primitives
 import Raft
 import RaftGroups
 
-/// Somebody began to wait for a log entry, or waits no more.
+/// The start or end of a request's wait for a log entry.
 public enum WaitRecord: Sendable {
     public enum Party: Sendable {
         /// A client of this node, or another node.
         case request(Origin)
-        /// Changes of another region, and what their sender is going to be told.
-        case changes(from: NodeID, ReplicationAnswer)
+        /// A replication batch, and the response that its sender will receive.
+        case changes(from: NodeID, ReplicationResponse)
     }
 
     case proposed(ticket: UInt64, Party, PartitionID, index: UInt64, at: Instant)
-    /// Not applied: leadership went first, and the entry may commit all the same.
+    /// The wait ended; without `isApplied`, leadership was lost and the entry may still commit.
     case ended(ticket: UInt64, isApplied: Bool, at: Instant)
 }
 
-/// A change that a partition has made, and owes other regions.
-public struct OwedChange: Sendable {
+/// A local change that must be replicated to other regions.
+public struct UnreplicatedChange: Sendable {
     public var ordinal: UInt64
     public var key: [UInt8]
     public var regions: [RegionID]
 }
 
-/// For whom other nodes are asked, and entries proposed.
-extension Requests {
+/// Finds the original requester of a call or a proposed entry.
+extension InFlightRequests {
     func requester(ofCall call: UInt64) -> Origin? {
         guard let kind = self.calls[call]?.kind else { return nil }
         if case .operation(let origin, _, _) = kind { return self.requester(origin) }
@@ -34,12 +34,12 @@ extension Requests {
         return self.requester(.part(coordinator: coordinator, part: part))
     }
 
-    func party(behind ticket: Ticket) -> WaitRecord.Party? {
+    func party(for ticket: WaiterTicket) -> WaitRecord.Party? {
         switch self.pending[ticket.number] {
-        case .answer(let origin, _, _), .refusal(let origin, _):
+        case .success(let origin, _, _), .rejection(let origin, _):
             self.requester(origin).map { .request($0) }
         case .work(let origin, _): self.requester(origin).map { .request($0) }
-        case .replication(let batch, let answer): .changes(from: batch.sourceNode, answer)
+        case .replication(let batch, let response): .changes(from: batch.sourceNode, response)
         case .catalog, nil: nil
         }
     }
@@ -47,7 +47,7 @@ extension Requests {
     private func requester(_ origin: Origin) -> Origin? {
         switch origin {
         case .client, .peer: origin
-        case .asker(let node, let call): .peer(node, call: call)
+        case .peerStatement(let node, let call): .peer(node, call: call)
         case .statement(let id, _):
             self.statements.origin(of: id).flatMap { self.requester($0) }
         }
@@ -64,12 +64,12 @@ extension Requests {
 
 extension PartitionReplica {
     /// The last change of an entry that is applied and on disk, if other regions are to get it.
-    func owedChange(at index: LogIndex) -> OwedChange? {
+    func unreplicatedChange(at index: LogIndex) -> UnreplicatedChange? {
         let regions = self.backlogs.map(\.region)
-        guard !regions.isEmpty, self.logEnds.base.index < index,
+        guard !regions.isEmpty, self.logBounds.base.index < index,
             let entry = self.entries(from: index, through: index)?.first,
             let last = try? CommittedChange.all(in: entry.payload).last?.change
         else { return nil }
-        return OwedChange(ordinal: last.ordinal, key: last.key, regions: regions)
+        return UnreplicatedChange(ordinal: last.ordinal, key: last.key, regions: regions)
     }
 }

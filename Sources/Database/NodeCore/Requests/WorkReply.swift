@@ -4,14 +4,14 @@ import PartitionStore
 import Raft
 import RaftGroups
 
-/// What the leader of a partition says to work, and when that may be told.
+/// A partition leader's result, and the condition for sending it.
 struct WorkReply {
     enum Condition {
         case none
-        /// An entry of its own has to be applied.
+        /// The work's own entry must be applied.
         case applied(LogIndex)
-        /// It rests on what was proposed up to this entry, and on nobody else leading by then.
-        case restsOn(UInt64)
+        /// An earlier entry must be applied, and the leader must then hold its lease.
+        case dependsOn(UInt64)
     }
 
     var result: WorkResult
@@ -25,41 +25,39 @@ struct WorkReply {
     static let notLeader = WorkReply(.notLeader(hint: nil))
 }
 
-/// What keeps a leader from its work.
+/// The reason why a leader could not execute work.
 enum WorkFailure: Error {
     case store(StoreError)
-    /// Nothing is in the log: it may be tried again.
+    /// Nothing was proposed, so the work can be retried.
     case notProposed
-    /// The same, since so much waits to be replicated.
+    /// Nothing was proposed because too many entries are uncommitted.
     case overloaded
-    /// A part of it is in the log.
-    case proposedInPart
+    /// Only some of the work's entries were proposed.
+    case partiallyProposed
 }
 
 extension WorkReply {
     init(_ failure: WorkFailure, _ turn: inout Turn) {
         switch failure {
         case .store(let error):
-            // The node ends with this turn, so that a copy that can be read leads.
+            // The node stops after this turn, so that a healthy replica becomes leader.
             turn.failure = error
             self.init(.unknown)
         case .notProposed, .overloaded: self = .notLeader
-        case .proposedInPart: self.init(.unknown)
+        case .partiallyProposed: self.init(.unknown)
         }
     }
 }
 
 extension PartitionReplica {
-    /// Proposes what was decided, in order.
-    ///
-    /// - Returns: the last entry; nil when there was nothing to propose.
+    /// Appends proposals in order, and returns the last index or nil if there were none.
     func propose(_ proposals: [Proposal], _ turn: inout Turn) throws(WorkFailure) -> LogIndex? {
         var last: LogIndex?
         for proposal in proposals {
             do throws(ProposalError) {
                 last = try self.propose(proposal, &turn)
             } catch {
-                guard last == nil else { throw .proposedInPart }
+                guard last == nil else { throw .partiallyProposed }
                 if case .backlogFull = error { throw .overloaded }
                 throw .notProposed
             }

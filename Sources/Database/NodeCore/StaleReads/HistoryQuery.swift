@@ -7,11 +7,11 @@ import RaftGroups
 
 /// A request to a partition's leader for the latest changes of the items that a read covers.
 ///
-/// It travels in ``Message/ask(call:request:)``. A node that does not know it returns an error, and
-/// the read then serves the current state.
+/// It travels in ``Message/statementRequest(call:request:)``. A node that does not know it returns
+/// an error, and the read then serves the current state.
 struct HistoryQuery {
     /// Its first byte, which follows those of the encoded operations.
-    static let mark: UInt8 = 4
+    static let tag: UInt8 = 4
 
     var partition: PartitionID
     /// The index whose keys the ranges bound; nil for the table's own.
@@ -23,7 +23,7 @@ struct HistoryQuery {
     func run(on group: PartitionReplica, _ catalog: Catalog, _ turn: Turn) throws(StoreError)
         -> [PastChange]
     {
-        guard let table = catalog.table(group.home), let view = try? ReadView(self.index, of: table)
+        guard let table = catalog.table(group.home), let view = try? ReadTarget(self.index, of: table)
         else { return [] }
         func covers(_ key: ItemKey) -> Bool { self.ranges.contains { $0.contains(key.bytes) } }
         let entriesMax = min(self.entriesMax, NodeLimits.historyEntries)
@@ -45,7 +45,7 @@ struct HistoryQuery {
 
     var encoded: [UInt8] {
         var writer = ByteWriter()
-        writer.u8(Self.mark)
+        writer.u8(Self.tag)
         writer.partition(self.partition)
         writer.optional(self.index) { $0.string($1) }
         writer.varint(self.entriesMax)

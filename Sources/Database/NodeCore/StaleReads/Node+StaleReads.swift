@@ -28,7 +28,7 @@ struct StaleReads {
 
         let origin: Origin
         let rewind: any Rewind
-        let answer: Answer
+        let outcome: OperationOutcome
         let deadline: Instant
         var parts: [Part]
     }
@@ -52,12 +52,12 @@ extension Node {
         case .client(let id): self.staleReads.requests[id] == nil ? nil : id
         case .statement(let id, _):
             self.requests.statements.origin(of: id).flatMap { self.staleClient(of: $0) }
-        case .peer, .asker: nil
+        case .peer, .peerStatement: nil
         }
     }
 
     /// Whether an eventually consistent read of a table or index is to be stale.
-    func wantsStale(_ origin: Origin, isOfGlobalIndex: Bool = false) -> Bool {
+    func shouldServeStale(_ origin: Origin, isOfGlobalIndex: Bool = false) -> Bool {
         guard let id = self.staleClient(of: origin) else { return false }
         let effect = self.staleReads.requests[id]?.effect
         return effect == .staleRead || effect == .staleIndex && isOfGlobalIndex
@@ -65,7 +65,7 @@ extension Node {
 
     /// Prepares to rewind a GetItem; routing reports whatever is wrong with it.
     mutating func prepareRewind(of operation: Operation, _ origin: Origin) {
-        guard case .getItem = operation, self.wantsStale(origin),
+        guard case .getItem = operation, self.shouldServeStale(origin),
             let plan = try? ItemPlan(operation), case .get(false, let projection) = plan.action,
             let table = self.catalog.layout(ofTable: plan.table),
             let key = try? plan.itemKey(table.schema)
@@ -83,11 +83,11 @@ extension Node {
         switch coordinator {
         case .scan(var scan)
         where !scan.plan.isConsistent
-            && self.wantsStale(scan.origin, isOfGlobalIndex: scan.view.isGlobal):
+            && self.shouldServeStale(scan.origin, isOfGlobalIndex: scan.view.isGlobal):
             let rewind = PageRewind(widening: &scan)
             self.staleReads.rewinds[scan.origin] = rewind
             coordinator = .scan(scan)
-        case .batchGet(var batch) where self.wantsStale(batch.origin):
+        case .batchGet(var batch) where self.shouldServeStale(batch.origin):
             let rewind = BatchRewind(widening: &batch, self.catalog)
             self.staleReads.rewinds[batch.origin] = rewind
             coordinator = .batchGet(batch)
@@ -95,16 +95,16 @@ extension Node {
         }
     }
 
-    /// Holds an answer that must be rewound; returns false if the caller is to send it now.
-    mutating func holdForHistory(_ origin: Origin, _ answer: Answer) -> Bool {
+    /// Holds a response that must be rewound, or returns false if it can be sent now.
+    mutating func holdForHistory(_ origin: Origin, _ outcome: OperationOutcome) -> Bool {
         var response: OperationResponse?
-        if case .success(let found, _) = answer { response = found }
-        let isSuccess = if case .relayed(200, _, _) = answer { true } else { response != nil }
+        if case .success(let found, _) = outcome { response = found }
+        let isSuccess = if case .relayed(200, _, _) = outcome { true } else { response != nil }
         if let rewind = self.staleReads.rewinds.removeValue(forKey: origin), isSuccess {
             let lookup = StaleReads.Lookup(
                 origin: origin,
                 rewind: rewind,
-                answer: answer,
+                outcome: outcome,
                 deadline: self.turn.now + NodeLimits.historyTimeout,
                 parts: rewind.queries(for: response, self.catalog).map {
                     .init(table: $0, query: $1)
@@ -127,7 +127,7 @@ extension Node {
         for id in self.staleReads.lookups.ids(where: { _ in true }) { self.advanceLookup(id) }
     }
 
-    /// Sends the queries that are not in flight, and answers once all are done or time is up.
+    /// Sends the queries that are not in flight, and responds once all are done or time is up.
     private mutating func advanceLookup(_ id: UInt64) {
         guard var lookup = self.staleReads.lookups[id] else { return }
         let isLate = lookup.deadline <= self.turn.now
@@ -135,16 +135,16 @@ extension Node {
             let query = lookup.parts[number].query
             if let changes = self.history(for: query) {
                 (lookup.parts[number].state, lookup.parts[number].changes) = (.done, changes)
-            } else if let partition = self.catalog.place(of: query.partition) {
-                guard let node = lookup.parts[number].leader.take() ?? self.workNode(for: partition)
+            } else if let partition = self.catalog.placement(of: query.partition) {
+                guard let node = lookup.parts[number].leader.take() ?? self.forwardingTarget(for: partition)
                 else { continue }
                 lookup.parts[number].state = .waiting
-                let call = self.requests.call(
+                let call = self.requests.registerCall(
                     node,
                     .history(id, part: number),
                     until: lookup.deadline
                 )
-                self.outbox.send(.ask(call: call, request: query.encoded), to: node)
+                self.outbox.send(.statementRequest(call: call, request: query.encoded), to: node)
             } else {
                 lookup.parts[number].state = .done
             }
@@ -153,10 +153,10 @@ extension Node {
             return self.staleReads.lookups.update(id) { $0 = lookup }
         }
         self.staleReads.lookups.remove(id)
-        self.finish(lookup)
+        self.finishLookup(lookup)
     }
 
-    private mutating func finish(_ lookup: StaleReads.Lookup) {
+    private mutating func finishLookup(_ lookup: StaleReads.Lookup) {
         let client = self.staleClient(of: lookup.origin)
         let filter = client.flatMap { self.staleReads.requests[$0]?.filter } ?? RequestFilter()
         let candidates = lookup.parts.filter { filter.table ?? $0.table == $0.table }
@@ -168,14 +168,14 @@ extension Node {
                 }
             }
             .sorted { $0.change.time > $1.change.time }
-        let (answer, isStale) = lookup.rewind.rewound(lookup.answer, by: candidates)
+        let (outcome, isStale) = lookup.rewind.rewound(lookup.outcome, by: candidates)
         if isStale, let client { self.staleReads.requests[client]?.isStale = true }
-        self.answer(lookup.origin, answer)
+        self.respond(to: lookup.origin, with: outcome)
     }
 
     /// Runs a query; returns nil unless this node leads the partition.
     private mutating func history(for query: HistoryQuery) -> [PastChange]? {
-        guard let group = self.answering(query.partition) else { return nil }
+        guard let group = self.leaseholder(of: query.partition) else { return nil }
         do throws(StoreError) {
             return try query.run(on: group, self.catalog, self.turn)
         } catch {
@@ -184,29 +184,29 @@ extension Node {
         }
     }
 
-    /// Answers the ``HistoryQuery`` of another node.
-    mutating func answer(historyQuery bytes: [UInt8], _ origin: Origin) {
+    /// Responds to the ``HistoryQuery`` of another node.
+    mutating func handleHistoryQuery(_ bytes: [UInt8], from origin: Origin) {
         guard let query = try? HistoryQuery(decoding: bytes) else {
             return self.fail(origin, .internalServer)
         }
         guard let changes = self.history(for: query) else {
-            return self.answer(origin, .notLeader(hint: self.groups[query.partition]?.leader?.node))
+            return self.respond(to: origin, with: .notLeader(hint: self.groups[query.partition]?.leader?.node))
         }
         var writer = ByteWriter()
         writer.list(changes) { $1.encode(into: &$0) }
-        self.answer(origin, .relayed(status: 200, fields: [], body: writer.bytes))
+        self.respond(to: origin, with: .relayed(status: 200, fields: [], body: writer.bytes))
     }
 
-    /// Takes another node's response to a query; nil means that the node did not respond.
-    mutating func takeHistory(
-        _ answer: OperationAnswer?,
+    /// Handles another node's response to a query; nil means that the node did not respond.
+    mutating func handleHistoryResponse(
+        _ outcome: ForwardedResponse?,
         _ id: UInt64,
         part: Int,
         from node: NodeID
     ) {
         var (state, leader, changes) = (PartState.done, NodeID?.none, [PastChange]())
-        switch answer {
-        case .answered(_, _, let body):
+        switch outcome {
+        case .http(_, _, let body):
             var reader = ByteReader(body)
             changes = (try? reader.list(PastChange.init(from:))) ?? []
         case .notLeader(let hint):
@@ -215,7 +215,7 @@ extension Node {
                 leader = hint
             }
         case nil: state = .stalled
-        case .told, .refused: break
+        case .success, .failure: break
         }
         self.staleReads.lookups.update(id) {
             ($0.parts[part].state, $0.parts[part].leader, $0.parts[part].changes) = (

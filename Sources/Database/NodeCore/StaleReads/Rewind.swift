@@ -17,9 +17,9 @@ protocol Rewind {
         table: String, HistoryQuery
     )]
 
-    /// Returns the client's answer, and whether it is stale; `candidates` are newest first.
-    func rewound(_ answer: Answer, by candidates: [UndoCandidate]) -> (
-        answer: Answer, isStale: Bool
+    /// Returns the client's response, and whether it is stale; `candidates` are newest first.
+    func rewound(_ outcome: OperationOutcome, by candidates: [UndoCandidate]) -> (
+        response: OperationOutcome, isStale: Bool
     )
 }
 
@@ -51,15 +51,15 @@ struct ItemRewind: Rewind {
         return [(self.plan.table, HistoryQuery(partition.id, keys: [self.key.bytes]))]
     }
 
-    func rewound(_ answer: Answer, by candidates: [UndoCandidate]) -> (
-        answer: Answer, isStale: Bool
+    func rewound(_ outcome: OperationOutcome, by candidates: [UndoCandidate]) -> (
+        response: OperationOutcome, isStale: Bool
     ) {
         guard
             let undone = candidates.first(where: { $0.change.isVisible(through: self.projection) })
-        else { return (answer, false) }
+        else { return (outcome, false) }
         let record = undone.change.before
         let halfUnits = Capacity.readHalfUnits(bytes: record?.size ?? 0, isConsistent: false)
-        return (self.plan.answer(showing: record, self.projection, halfUnits: halfUnits), true)
+        return (self.plan.getResponse(for: record, projection: self.projection, halfUnits: halfUnits), true)
     }
 }
 
@@ -71,7 +71,7 @@ struct BatchRewind: Rewind {
     init(widening batch: inout BatchGetCoordinator, _ catalog: Catalog) {
         self.batch = batch
         self.schemas = batch.request.tables.map { catalog.table(named: $0.table)?.schema }
-        for place in batch.plans.indices { batch.plans[place].projection = nil }
+        for position in batch.plans.indices { batch.plans[position].projection = nil }
     }
 
     func queries(for _: OperationResponse?, _: Catalog) -> [(table: String, HistoryQuery)] {
@@ -82,14 +82,14 @@ struct BatchRewind: Rewind {
         }
     }
 
-    func rewound(_ answer: Answer, by candidates: [UndoCandidate]) -> (
-        answer: Answer, isStale: Bool
+    func rewound(_ outcome: OperationOutcome, by candidates: [UndoCandidate]) -> (
+        response: OperationOutcome, isStale: Bool
     ) {
-        guard case .success(.batchGetItem(var response), _) = answer else { return (answer, false) }
+        guard case .success(.batchGetItem(var response), _) = outcome else { return (outcome, false) }
         let isStale = candidates.contains { self.undo($0.change, of: $0.table, in: &response) }
-        for (place, plan) in self.batch.plans.enumerated() {
+        for (position, plan) in self.batch.plans.enumerated() {
             guard let projection = plan.projection else { continue }
-            response.results[place].items = response.results[place].items.map {
+            response.results[position].items = response.results[position].items.map {
                 projection.apply(to: $0)
             }
         }
@@ -102,15 +102,15 @@ struct BatchRewind: Rewind {
         of table: String,
         in response: inout BatchGetItemResponse
     ) -> Bool {
-        guard let place = response.results.firstIndex(where: { $0.table == table }),
-            let schema = self.schemas[place],
-            change.isVisible(through: self.batch.plans[place].projection)
+        guard let position = response.results.firstIndex(where: { $0.table == table }),
+            let schema = self.schemas[position],
+            change.isVisible(through: self.batch.plans[position].projection)
         else { return false }
         func isChanged(_ item: Item) -> Bool { (try? ItemKey(schema, from: item)) == change.key }
         let unprocessed = response.unprocessed.first { $0.table == table }?.keys ?? []
         guard !unprocessed.contains(where: isChanged) else { return false }
-        response.results[place].items.removeAll(where: isChanged)
-        if let item = change.before?.item { response.results[place].items.append(item) }
+        response.results[position].items.removeAll(where: isChanged)
+        if let item = change.before?.item { response.results[position].items.append(item) }
         return true
     }
 }
@@ -126,12 +126,12 @@ struct PageRewind: Rewind {
     private static let spareItems = 16
 
     private let plan: ScanCoordinator.Plan
-    private let view: ReadView
+    private let view: ReadTarget
     /// The keys from the page's start to the end of the read.
     private var bounds: KeyBounds
 
     init?(widening scan: inout ScanCoordinator) {
-        guard let keys = scan.left else { return nil }
+        guard let keys = scan.remaining else { return nil }
         (self.plan, self.view) = (scan.plan, scan.view)
         let range = ScanRange(
             keys: keys,
@@ -183,10 +183,10 @@ struct PageRewind: Rewind {
         }
     }
 
-    func rewound(_ answer: Answer, by candidates: [UndoCandidate]) -> (
-        answer: Answer, isStale: Bool
+    func rewound(_ outcome: OperationOutcome, by candidates: [UndoCandidate]) -> (
+        response: OperationOutcome, isStale: Bool
     ) {
-        guard case .success(.page(let page), _) = answer else { return (answer, false) }
+        guard case .success(.page(let page), _) = outcome else { return (outcome, false) }
         let current = (page.items ?? []).compactMap { item in
             self.view.key(of: item).map { Entry($0.bytes, item) }
         }
@@ -203,19 +203,19 @@ struct PageRewind: Rewind {
     {
         let covered = self.lastKey(atLimitOf: current).map(self.bounds(through:)) ?? extent
         func shown(_ entry: Entry?) -> Item? {
-            entry.flatMap { covered.contains($0.key) ? self.shown($0.item) : nil }
+            entry.flatMap { covered.contains($0.key) ? self.visibleItem($0.item) : nil }
         }
         var entries = current
-        func place(of key: [UInt8]) -> Int {
+        func position(of key: [UInt8]) -> Int {
             entries.indices.bisect {
                 entries[$0].key == key
                     || ByteOrder.isLess(key, entries[$0].key) != self.plan.isBackward
             }
         }
         func stored(at entry: Entry?) -> Item? {
-            guard let key = entry?.key, case let place = place(of: key), place < entries.count
+            guard let key = entry?.key, case let position = position(of: key), position < entries.count
             else { return nil }
-            return entries[place].key == key ? entries[place].item : nil
+            return entries[position].key == key ? entries[position].item : nil
         }
         for (_, change) in candidates {
             let before = self.entry(of: change.before, in: extent)
@@ -228,8 +228,8 @@ struct PageRewind: Rewind {
                 if isNoticed, stored(at: before) == before?.item { return entries }
                 continue
             }
-            if let after { entries.remove(at: place(of: after.key)) }
-            if let before { entries.insert(before, at: place(of: before.key)) }
+            if let after { entries.remove(at: position(of: after.key)) }
+            if let before { entries.insert(before, at: position(of: before.key)) }
             if isNoticed { return entries }
         }
         return nil
@@ -250,7 +250,7 @@ struct PageRewind: Rewind {
     }
 
     /// Returns what the client sees of an item; nil if the filter rejects it.
-    private func shown(_ item: Item) -> Item? {
+    private func visibleItem(_ item: Item) -> Item? {
         guard self.plan.filter?.evaluate(on: item) ?? true else { return nil }
         return self.plan.countsOnly
             ? Item(AttributeMap()) : self.plan.projection?.apply(to: item) ?? item
@@ -258,7 +258,7 @@ struct PageRewind: Rewind {
 
     private func response(_ entries: [Entry], endingLike page: PageResponse) -> PageResponse {
         let scanned = entries.prefix(self.plan.limit ?? .max)
-        let items = scanned.compactMap { self.shown($0.item) }
+        let items = scanned.compactMap { self.visibleItem($0.item) }
         let last = self.lastKey(atLimitOf: entries)
         return self.plan.response(
             items: items,

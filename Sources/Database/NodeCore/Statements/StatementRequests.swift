@@ -4,7 +4,7 @@ import DynamoAPI
 import PartiQL
 import PartitionStore
 
-extension Clause {
+extension TranslatedClause {
     fileprivate mutating func append(_ name: [UInt8], _ comparison: String, _ value: AttributeValue)
     {
         self.append(name: name)
@@ -40,7 +40,7 @@ extension Clause {
 // MARK: Reads
 
 extension GetItemRequest {
-    init(_ selection: Selection, key: Item) {
+    init(_ selection: SelectStatement, key: Item) {
         self.init(table: selection.source.table, key: key)
         self.projection = selection.list?.text
         self.bindings = ExpressionBindings(of: selection.list)
@@ -48,8 +48,8 @@ extension GetItemRequest {
 }
 
 extension QueryRequest {
-    init(_ selection: Selection, _ plan: ReadPlan, _ branch: KeyBranch, _ keys: KeySchema) {
-        let condition = Clause(branch, keys)
+    init(_ selection: SelectStatement, _ plan: ReadPlan, _ branch: KeyBranch, _ keys: KeySchema) {
+        let condition = TranslatedClause(branch, keys)
         let filter = plan.isFiltered ? selection.condition?.clause : nil
         self.init(table: selection.source.table, keyCondition: condition.text)
         self.index = selection.source.index
@@ -61,7 +61,7 @@ extension QueryRequest {
 }
 
 extension ScanRequest {
-    init(_ selection: Selection) {
+    init(_ selection: SelectStatement) {
         self.init(table: selection.source.table)
         self.index = selection.source.index
         self.filter = selection.condition?.clause.text
@@ -73,9 +73,10 @@ extension ScanRequest {
 // MARK: Writes
 
 extension ItemWrite {
-    /// The write that a statement comes to, which is no SELECT.
+    /// Translates an INSERT, UPDATE or DELETE to a write.
     ///
-    /// An INSERT never replaces, an UPDATE never makes an item, and a DELETE of nothing is one.
+    /// An INSERT never replaces an item, an UPDATE never creates one, and a DELETE of a missing
+    /// item succeeds.
     init(
         _ statement: Statement,
         _ table: TableRecord,
@@ -86,50 +87,50 @@ extension ItemWrite {
         case .insert(let insertion):
             try insertion.check(schema)
             self.init(table: insertion.table, action: .put(insertion.item))
-            self.require("attribute_not_exists", schema)
+            self.setExistenceCondition("attribute_not_exists", schema)
         case .update(let change):
             let (key, isConditional) = try change.key(schema)
             self.init(table: change.table, action: .update(key: key, change.update?.text))
             if isConditional, let condition = change.condition {
-                self.terms.condition = condition.clause.text
-                self.terms.bindings = ExpressionBindings(of: change.update, condition.clause)
+                self.options.condition = condition.clause.text
+                self.options.bindings = ExpressionBindings(of: change.update, condition.clause)
             } else {
-                self.require("attribute_exists", schema, change.update)
+                self.setExistenceCondition("attribute_exists", schema, change.update)
             }
-            self.terms.returnValues = ReturnValues(change.returning)
+            self.options.returnValues = ReturnValues(change.returning)
         case .delete(let change):
             try change.checkDeletion()
             let (key, isConditional) = try change.key(schema)
             self.init(table: change.table, action: .delete(key: key))
             if isConditional, let condition = change.condition {
-                self.require("attribute_not_exists", schema, condition.clause)
-                self.terms.condition? += Array(" OR (".utf8) + condition.clause.text + [0x29]
+                self.setExistenceCondition("attribute_not_exists", schema, condition.clause)
+                self.options.condition? += Array(" OR (".utf8) + condition.clause.text + [0x29]
             }
-            self.terms.returnValues = ReturnValues(change.returning)
+            self.options.returnValues = ReturnValues(change.returning)
         case .select, .exists: preconditionFailure("no write")
         }
-        self.terms.returnsItemOnConditionFailure = returnsItemOnConditionFailure
-        self.terms.table = table.id
+        self.options.returnsItemOnConditionFailure = returnsItemOnConditionFailure
+        self.options.table = table.id
     }
 
-    /// Asks whether the item is there, beside what another clause says.
-    private mutating func require(_ function: String, _ schema: KeySchema, _ other: Clause? = nil) {
-        var clause = Clause("k")
+    /// Sets a condition on the item's existence, and merges in the bindings of another clause.
+    private mutating func setExistenceCondition(_ function: String, _ schema: KeySchema, _ other: TranslatedClause? = nil) {
+        var clause = TranslatedClause("k")
         clause.append(function + "(")
         clause.append(name: schema.partitionKey.name)
         clause.append(")")
-        self.terms.condition = clause.text
-        self.terms.bindings = ExpressionBindings(of: clause, other)
+        self.options.condition = clause.text
+        self.options.bindings = ExpressionBindings(of: clause, other)
     }
 
     /// `EXISTS(SELECT …)` of a transaction.
-    init(checking selection: Selection, key: Item) {
+    init(checking selection: SelectStatement, key: Item) {
         self.init(
             table: selection.source.table,
             action: .check(key: key),
             condition: selection.condition?.clause.text
         )
-        self.terms.bindings = ExpressionBindings(of: selection.condition?.clause)
+        self.options.bindings = ExpressionBindings(of: selection.condition?.clause)
     }
 }
 

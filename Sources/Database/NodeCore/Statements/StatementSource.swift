@@ -4,23 +4,23 @@ import DynamoAPI
 import PartiQL
 import PartitionStore
 
-/// What a SELECT reads: a table or an index of it, and how.
+/// The table or index that a SELECT reads, and its read plan.
 struct StatementSource {
-    let selection: Selection
+    let selection: SelectStatement
     let keys: KeySchema
     let plan: ReadPlan
     let isIndex: Bool
 
-    /// Looks for what a SELECT reads; without a table that is refused.
+    /// Resolves the source of a SELECT, or throws if it does not exist.
     init(
-        _ selection: Selection,
+        _ selection: SelectStatement,
         _ table: TableRecord?,
         isConsistent: Bool
     ) throws(ServiceError) {
         let index = try table.flatMap { (table) throws(ServiceError) in
             try Self.index(selection, of: table)
         }
-        if let refusal = selection.refusal { throw ServiceError(refusal) }
+        if let rejection = selection.deferredError { throw ServiceError(rejection) }
         guard let table else { throw .requestedResourceNotFound }
         if selection.source.index != nil, index == nil {
             throw .validation("The table does not have the specified index")
@@ -43,10 +43,10 @@ struct StatementSource {
         }
     }
 
-    /// Refuses what an index does not hold.
+    /// Rejects attributes that the index does not project.
     ///
-    /// That is a filter of a read by key, and what a global one is to show. Where several reads are
-    /// made, one of them may do without.
+    /// This covers the filter of a single key read and the select list on a global index. The
+    /// filter of several key reads is not checked, since one of them may not need the attribute.
     private func checkProjected(
         _ projected: [[UInt8]],
         isGlobal: Bool
@@ -74,7 +74,7 @@ struct StatementSource {
     }
 
     private static func index(
-        _ selection: Selection,
+        _ selection: SelectStatement,
         of table: TableRecord
     ) throws(ServiceError) -> (keys: KeySchema, isGlobal: Bool, projected: [[UInt8]]?)? {
         guard let name = selection.source.index else { return nil }
@@ -96,9 +96,9 @@ struct StatementSource {
         return (keys, global != nil, definition.projectedNames(table.schema))
     }
 
-    /// The key of the one item that is asked for; nil when more may be found.
+    /// The key of the selected item, or nil if the statement can match several.
     var itemKey: Item? {
         guard !self.isIndex else { return nil }
-        return self.plan.item(keys: self.keys)?.key(self.keys)
+        return self.plan.singleItemBranch(keys: self.keys)?.key(self.keys)
     }
 }

@@ -6,17 +6,17 @@ import Primitives
 
 /// One action of a transaction with its expressions parsed.
 public struct ActionPlan: Equatable, Sendable {
-    /// As the client wrote it, which is how it goes to other nodes.
+    /// The unparsed action, which is the form sent to other nodes.
     let write: ItemWrite
     private let plan: ItemPlan
 
     public init(_ write: ItemWrite) throws(ServiceError) {
         self.write = write
         var parsed = write
-        // Without an expression that could use them, names and values are passed over.
+        // Names and values are ignored if no expression could use them.
         if case .update = write.action {
-        } else if write.terms.condition == nil {
-            parsed.terms.bindings = ExpressionBindings()
+        } else if write.options.condition == nil {
+            parsed.options.bindings = ExpressionBindings()
         }
         do throws(ExpressionError) {
             self.plan = try ItemPlan(parsed)
@@ -25,12 +25,12 @@ public struct ActionPlan: Equatable, Sendable {
         }
     }
 
-    func key(_ schema: KeySchema) throws(KeyFault) -> ItemKey {
+    func key(_ schema: KeySchema) throws(ActionKeyError) -> ItemKey {
         if case .update(let update?) = self.plan.action {
             do throws(ExpressionError) {
                 try update.check(schema: schema)
             } catch {
-                throw KeyFault(error: .validation(error.message))
+                throw ActionKeyError(error: .validation(error.message))
             }
         }
         let isPut = if case .put = self.plan.action { true } else { false }
@@ -39,16 +39,16 @@ public struct ActionPlan: Equatable, Sendable {
                 ? try ItemKey(schema, from: self.plan.key)
                 : try ItemKey(schema, keyAttributes: self.plan.key)
         } catch {
-            let text = isPut ? ServiceError.itemKey(error) : ServiceError.key(error)
-            if case .empty = error { throw KeyFault(error: text, refusesAll: true) }
-            throw KeyFault(error: text)
+            let text = isPut ? ServiceError.invalidItemKey(error) : ServiceError.invalidKey(error)
+            if case .empty = error { throw ActionKeyError(error: text, rejectsRequest: true) }
+            throw ActionKeyError(error: text)
         }
     }
 
     func request(_ key: ItemKey) -> WriteRequest {
         var request = WriteRequest(self.plan, key)
         if case .check = self.write.action { request.action = .check }
-        // What was there is told to whoever keeps a history, and what it took to whoever repeats.
+        // The old item is needed for histories and for the capacity of idempotent retries.
         request.returnsOld = true
         return request
     }
@@ -56,10 +56,10 @@ public struct ActionPlan: Equatable, Sendable {
     public static func == (lhs: Self, rhs: Self) -> Bool { lhs.write == rhs.write }
 }
 
-/// Why an action has no key that its table could hold.
-struct KeyFault: Error {
+/// An action's key is invalid for its table.
+struct ActionKeyError: Error {
     let error: ServiceError
-    /// It is no cancellation: the request cannot be.
-    var refusesAll = false
+    /// Whether the request fails validation instead of being cancelled.
+    var rejectsRequest = false
 
 }

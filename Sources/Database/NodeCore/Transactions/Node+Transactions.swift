@@ -8,7 +8,7 @@ import Placement
 import Primitives
 import RaftGroups
 
-/// TransactWriteItems and TransactGetItems: where they begin, and what time brings.
+/// Starts TransactWriteItems and TransactGetItems, and runs transaction recovery.
 extension Node {
     mutating func beginTransactWrite(
         _ request: TransactWriteItemsRequest,
@@ -18,13 +18,14 @@ extension Node {
     ) {
         do throws(ServiceError) {
             if self.features.hasStrongTables {
-                try self.catalog.refuseStrong(request.actions.map(\.table))
+                try self.catalog.rejectStrongTables(request.actions.map(\.table))
             }
             var actions: [ActionPlan] = []
             for action in request.actions { actions.append(try ActionPlan(action)) }
             guard let plan = try TransactionPlan(actions, self.catalog)
             else { return self.confirmMissing(operation, origin, retryUntil) }
-            // It would only mark keys elsewhere, and lift the marks again.
+            // A draining partition accepts no intents, so those on other partitions would be rolled
+            // back.
             if plan.parts.count > 1,
                 plan.parts.contains(where: { self.catalog.lineage.isDraining($0.partition) })
             {
@@ -34,7 +35,7 @@ extension Node {
                 TokenUse(token: $0, fingerprint: request.fingerprint)
             }
             let tokenPartition = token.flatMap {
-                self.catalog.map.partition(of: plan.parts[0].table, for: $0.place)?.id
+                self.catalog.map.partition(of: plan.parts[0].table, for: $0.placementHash)?.id
             }
             let coordinator = TransactWriteCoordinator(
                 request,
@@ -43,14 +44,14 @@ extension Node {
                 origin,
                 token: token,
                 tokenPartition: tokenPartition,
-                time: self.turn.clocks.issue().time,
+                time: self.turn.clocks.nextTimestamp().time,
                 chance: self.turn.random.next(),
                 now: self.turn.now,
                 deadline: retryUntil
             )
-            self.coordinate(.transactWrite(coordinator))
+            self.startCoordinator(.transactWrite(coordinator))
         } catch {
-            self.count(.failure(error), of: request.actions.map(\.table), isWrite: true)
+            self.countTransaction(.failure(error), of: request.actions.map(\.table), isWrite: true)
             self.fail(origin, error)
         }
     }
@@ -63,11 +64,11 @@ extension Node {
     ) {
         do throws(ServiceError) {
             if self.features.hasStrongTables {
-                try self.catalog.refuseStrong(request.gets.map(\.table))
+                try self.catalog.rejectStrongTables(request.gets.map(\.table))
             }
             var projections: [ProjectionExpression?] = []
             for get in request.gets {
-                // Without an expression that could use them, names are passed over.
+                // Names are ignored if no expression could use them.
                 guard let text = get.projection else {
                     projections.append(nil)
                     continue
@@ -83,93 +84,93 @@ extension Node {
                 origin,
                 deadline: retryUntil
             )
-            self.coordinate(.transactGet(coordinator))
+            self.startCoordinator(.transactGet(coordinator))
         } catch {
-            self.count(.failure(error), of: request.gets.map(\.table), isWrite: false)
+            self.countTransaction(.failure(error), of: request.gets.map(\.table), isWrite: false)
             self.fail(origin, error)
         }
     }
 
-    /// Counts what a client is told of a transaction.
-    mutating func count(_ answer: Answer, of tables: [String], isWrite: Bool) {
-        self.requests.transactions.count(answer, of: tables, isWrite: isWrite, self.catalog)
+    /// Counts a transaction's outcome for each of its tables.
+    mutating func countTransaction(_ response: OperationOutcome, of tables: [String], isWrite: Bool) {
+        self.requests.transactions.count(response, of: tables, isWrite: isWrite, self.catalog)
     }
 
-    /// A transaction has its answer: other requests with its token are to find that out, or to have
-    /// the token if nothing happened.
+    /// Records a finished transaction's token as used, or releases it if nothing was written.
     ///
-    /// Nobody waits for this, since whoever repeats the request is told by its home partition.
-    mutating func tellTokenPartition(of coordinator: TransactWriteCoordinator) {
-        guard let work = coordinator.lastWord, let token = coordinator.token,
+    /// The client does not wait for this, because the home partition detects retries of the same
+    /// request.
+    mutating func notifyTokenPartition(of coordinator: TransactWriteCoordinator) {
+        guard let work = coordinator.finalTokenWork, let token = coordinator.token,
             let table = coordinator.tokenPartition.flatMap({ self.catalog.map.table(of: $0) }),
-            let partition = self.catalog.map.partition(of: table, for: token.place)
+            let partition = self.catalog.map.partition(of: table, for: token.placementHash)
         else { return }
-        if let group = self.writable(partition.id) {
+        if let group = self.writableReplica(of: partition.id) {
             _ = self.perform(work, group)
-        } else if let node = self.workNode(for: partition) {
+        } else if let node = self.forwardingTarget(for: partition) {
             self.outbox.send(.work(call: 0, partition.id, .transaction(work)), to: node)
         }
     }
 
-    /// With every tick, what was told of tokens since the last one.
+    /// Proposes the tokens that were marked as used since the last tick.
     mutating func recordTokens() {
-        for partition in self.requests.tokensNoted.sorted() {
+        for partition in self.requests.unrecordedTokens.sorted() {
             let isDone = self.groups[partition: partition]?.recordTokens(&self.turn) ?? true
-            if isDone { self.requests.tokensNoted.remove(partition) }
+            if isDone { self.requests.unrecordedTokens.remove(partition) }
         }
     }
 
-    // MARK: Upkeep
+    // MARK: Recovery
 
-    /// Errands of a node at once.
-    private static let upkeepMax = 512
+    /// The maximum number of concurrent recovery tasks per node.
+    private static let recoveriesMax = 512
 
-    /// Leaders look into marks that grow old, and forget what is long over.
-    mutating func tendTransactions() {
-        let deadline = self.turn.now + NodeLimits.forwardPatience
-        var underWay = self.requests.upkeep
-        // Not always the same ones first: some may have to be looked into for long.
+    /// Starts recovering old write intents and deleting old transaction records.
+    mutating func recoverTransactions() {
+        let deadline = self.turn.now + NodeLimits.forwardTimeout
+        var inFlight = self.requests.recoveryTasks
+        // Rotate the starting partition, so that slow recoveries do not starve the others.
         let slots = self.groups.partitions
         let round = Int(self.turn.now.nanoseconds / NodeTiming.reconcileMembers)
         let first = round % max(1, slots.count)
         for case let group? in slots[first...] + slots[..<first] {
             let abandoned = group.abandonedTransactions(now: self.turn.now)
             for home in Set(abandoned.map(\.home)).sorted()
-            where underWay.count < Self.upkeepMax {
+            where inFlight.count < Self.recoveriesMax {
                 let own = abandoned.filter { $0.home == home }
-                let upkeep = TransactionUpkeep(
-                    recovering: own.prefix(TransactionUpkeep.transactionsMax).map(\.id),
+                let recovery = TransactionRecovery(
+                    recovering: own.prefix(TransactionRecovery.transactionsMax).map(\.id),
                     from: home,
                     in: group.id,
                     deadline: deadline,
                     self.settings.bug
                 )
-                guard !underWay.contains(upkeep.errand) else { continue }
-                underWay.append(upkeep.errand)
-                self.coordinate(.upkeep(upkeep))
+                guard !inFlight.contains(recovery.task) else { continue }
+                inFlight.append(recovery.task)
+                self.startCoordinator(.recovery(recovery))
             }
-            let committed = group.forgetTransactions(&self.turn)
+            let committed = group.sweepTransactionRecords(&self.turn)
             guard !committed.isEmpty else { continue }
-            self.coordinate(
-                .upkeep(.init(forgetting: committed, at: group.id, deadline: deadline))
+            self.startCoordinator(
+                .recovery(.init(forgetting: committed, at: group.id, deadline: deadline))
             )
         }
     }
 }
 
-extension Requests {
-    /// What is being done about transactions that nobody coordinates.
-    fileprivate var upkeep: [TransactionUpkeep.Errand] {
-        var errands: [TransactionUpkeep.Errand] = []
-        for id in self.coordinators.ids(where: { if case .upkeep = $0 { true } else { false } }) {
-            if case .upkeep(let upkeep) = self.coordinators[id] { errands.append(upkeep.errand) }
+extension InFlightRequests {
+    /// The recovery and cleanup tasks in flight.
+    fileprivate var recoveryTasks: [TransactionRecovery.RecoveryTask] {
+        var tasks: [TransactionRecovery.RecoveryTask] = []
+        for id in self.coordinators.ids(where: { if case .recovery = $0 { true } else { false } }) {
+            if case .recovery(let recovery) = self.coordinators[id] { tasks.append(recovery.task) }
         }
-        return errands
+        return tasks
     }
 }
 
 extension TransactWriteItemsRequest {
-    /// Tells the request from others with its token: all parameters count.
+    /// A hash of all parameters, which distinguishes requests that use the same token.
     var fingerprint: UInt64 {
         var writer = ByteWriter(reserving: 1_024)
         for action in self.actions { action.encode(into: &writer) }
@@ -180,8 +181,8 @@ extension TransactWriteItemsRequest {
 }
 
 extension Catalog {
-    fileprivate func refuseStrong(_ names: [String]) throws(ServiceError) {
+    fileprivate func rejectStrongTables(_ names: [String]) throws(ServiceError) {
         guard names.contains(where: { self.table(named: $0)?.isStrong == true }) else { return }
-        throw .notStrong("Transactions are not supported")
+        throw .unsupportedWithMRSC("Transactions are not supported")
     }
 }

@@ -6,9 +6,11 @@ import Primitives
 import Raft
 import RaftGroups
 
-/// What a partition's leader does for transactions: work in, a reply out.
+/// Executes transaction work on a partition's leader.
 extension PartitionReplica {
-    /// With a `throttle` nothing is prepared; a repetition is still told that it is one.
+    /// Executes one step of a transaction.
+    ///
+    /// With a `throttle`, nothing is prepared, but an idempotent retry is still recognized.
     func perform(_ work: TransactionWork, throttle: Throttle? = nil, _ turn: inout Turn)
         -> WorkReply
     {
@@ -17,31 +19,32 @@ extension PartitionReplica {
             switch work {
             case .prepare(let work): return try self.prepare(work, throttle, &turn)
             case .commit(let id, let writes, let note, let decidedAt):
-                return try self.commit(id, writes, note, decidedAt, &turn)
+                return try self.commit(id, writes: writes, note: note, decidedAt: decidedAt, &turn)
             case .cancel(let id):
                 let last = try self.cancel(id, isOnRecord: false, &turn)
                 return self.reply(.cancelled, after: last, turn)
-            case .settle(let ids):
+            case .resolve(let ids):
                 var last: LogIndex?
                 var decided: [DecidedTransaction] = []
-                for id in ids { decided.append(try self.settle(id, &last, &turn)) }
-                return self.reply(.settled(decided), after: last, turn)
-            case .carryOut(let decided):
-                return self.reply(.done, after: try self.carryOut(decided, &turn), turn)
-            case .forget(let ids):
+                for id in ids { decided.append(try self.resolveTransaction(id, lastIndex: &last, &turn)) }
+                return self.reply(.resolved(decided), after: last, turn)
+            case .applyDecisions(let decided):
+                return self.reply(.done, after: try self.applyDecisions(decided, &turn), turn)
+            case .deleteRecords(let ids):
                 let last = try self.propose([self.proposal(forgetting: ids)], &turn)
                 return self.reply(.done, after: last, turn)
-            case .look(let keys, let tellsItems):
-                return try self.look(at: keys, tellsItems: tellsItems, &turn)
+            case .read(let keys, let returnsItems):
+                return try self.readTransactionItems(at: keys, returnsItems: returnsItems, &turn)
             case .claimToken(let use, let id):
-                // Nobody rests on it that there was none.
-                let holder = try self.holder(of: use, by: id, turn)
+                // No lease is needed, because correctness does not depend on the token being
+                // unused.
+                let holder = try self.tokenOwner(of: use, by: id, turn)
                 return WorkReply(.transaction(.token(fingerprint: holder)))
             case .releaseToken(let use, let id):
-                self.release(use, by: id)
+                self.releaseToken(use, by: id)
                 return WorkReply(.transaction(.done))
-            case .noteToken(let use, let id):
-                self.note(use, by: id)
+            case .recordToken(let use, let id):
+                self.markTokenUsed(use, by: id)
                 return WorkReply(.transaction(.done))
             }
         } catch {
@@ -49,89 +52,92 @@ extension PartitionReplica {
         }
     }
 
-    /// A partition that closes begins nothing, and still tells what became of what it began.
+    /// Returns whether work is allowed; a closing partition only finishes existing transactions.
     private func admits(_ work: TransactionWork) -> Bool {
         switch work {
-        case .prepare(let work): self.takesWrites && (work.isWhole || !self.kin.isDraining)
-        case .look, .claimToken, .releaseToken, .noteToken: self.takesWrites
-        case .commit, .cancel, .settle, .carryOut, .forget: true
+        case .prepare(let work): self.acceptsWrites && (work.isOnePhase || !self.lineage.isDraining)
+        case .read, .claimToken, .releaseToken, .recordToken: self.acceptsWrites
+        case .commit, .cancel, .resolve, .applyDecisions, .deleteRecords: true
         }
     }
 
-    /// What rests on the latest state, if no entry of its own tells it: all that was proposed has
-    /// to be applied first, and the replica to lead for certain.
+    /// Builds a reply that is sent once `entry` is applied.
+    ///
+    /// Without an entry, the result depends on the latest state, so it requires the leader lease
+    /// and waits for all proposed entries.
     private func reply(
         _ result: TransactionResult,
         after entry: LogIndex? = nil,
         _ turn: Turn
     ) -> WorkReply {
         if let entry { return WorkReply(.transaction(result), .applied(entry)) }
-        guard self.leadsAlone(turn.peers, now: turn.now) else { return .notLeader }
+        guard self.hasLeaderLease(turn.peers, now: turn.now) else { return .notLeader }
         let isLatest = self.applied.value >= self.lastProposed
-        return WorkReply(.transaction(result), isLatest ? .none : .restsOn(self.lastProposed))
+        return WorkReply(.transaction(result), isLatest ? .none : .dependsOn(self.lastProposed))
     }
 
-    // MARK: Deciding
+    // MARK: Prepare and commit
 
     private func prepare(_ work: PrepareWork, _ throttle: Throttle?, _ turn: inout Turn)
         throws(WorkFailure) -> WorkReply
     {
-        guard self.home == work.table, let share = self.share(work) else {
+        guard self.home == work.table, let share = self.transactionShare(of: work) else {
             return WorkReply(.failed)
         }
-        // Where tokens are looked for, requests that come at the same moment are told apart.
-        if let use = work.token, self.partition.range.contains(KeyBoundary(use.place)) {
-            let holder = try self.holder(of: use, by: work.transaction.id, turn)
+        // If this partition owns the token, claim it to detect concurrent requests with other
+        // parameters.
+        if let use = work.token, self.partition.range.contains(KeyBoundary(use.placementHash)) {
+            let holder = try self.tokenOwner(of: use, by: work.transaction.id, turn)
             guard holder == use.fingerprint else {
                 return WorkReply(.transaction(.token(fingerprint: holder)))
             }
         }
-        let decided: ShareEvaluated
+        let decided: PrepareEvaluation
         do throws(StoreError) {
             decided = try self.evaluate(share, &turn)
         } catch {
             throw .store(error)
         }
         switch decided {
-        case .proposals where throttle != nil, .refused where throttle != nil:
-            // That the token is unused is as good as a strong read.
-            guard let throttle, self.leadsAlone(turn.peers, now: turn.now) else {
+        case .proposals where throttle != nil, .rejected where throttle != nil:
+            // Finding the token unused is a consistent read, so it requires the lease.
+            guard let throttle, self.hasLeaderLease(turn.peers, now: turn.now) else {
                 return .notLeader
             }
             return WorkReply(.throttled(throttle))
         case .proposals(let proposals, let outcomes):
             let table = self.partition.descriptor
-            let answers = zip(outcomes, share.actions).map { ActionAnswer($0, of: $1, table) }
+            let responses = zip(outcomes, share.actions).map { TransactionActionResult($0, of: $1, table) }
             let last: LogIndex?
             do throws(WorkFailure) {
                 last = try self.propose(proposals, &turn)
             } catch {
-                // A client may wait better than a node that has too much to do.
+                // Make the client back off instead of retrying on an overloaded node.
                 guard case .overloaded = error else { throw error }
                 let busy = work.actions.map {
-                    ActionAnswer(.impossible(.tooManyMarks), to: $0.write)
+                    TransactionActionResult(.rejected(.tooManyIntents), to: $0.write)
                 }
-                return WorkReply(.transaction(.refused(busy)))
+                return WorkReply(.transaction(.rejected(busy)))
             }
-            return self.reply(.prepared(answers), after: last, turn)
-        case .refused(let verdicts, let dependsOn):
-            var answers = zip(verdicts, work.actions).map { ActionAnswer($0, to: $1.write) }
-            answers.leaveOutItems(beyond: NodeLimits.transactionBytes)
-            // A refusal is as good as a strong read.
-            guard self.leadsAlone(turn.peers, now: turn.now) else { return .notLeader }
+            return self.reply(.prepared(responses), after: last, turn)
+        case .rejected(let verdicts, let dependsOn):
+            var responses = zip(verdicts, work.actions).map { TransactionActionResult($0, to: $1.write) }
+            responses.omitItems(beyond: NodeLimits.transactionBytes)
+            // A rejection is a consistent read, so it requires the lease.
+            guard self.hasLeaderLease(turn.peers, now: turn.now) else { return .notLeader }
             return WorkReply(
-                .transaction(.refused(answers)),
-                dependsOn.map { .restsOn($0) } ?? .none
+                .transaction(.rejected(responses)),
+                dependsOn.map { .dependsOn($0) } ?? .none
             )
-        case .used(let record, let isRunning):
+        case .tokenUsed(let record, let isRunning):
             return self.reply(.tokenUsed(record, isRunning: isRunning), turn)
         case .cancelled: return self.reply(.cancelled, turn)
         case .tooLarge: return WorkReply(.transaction(.tooLarge))
         }
     }
 
-    /// The work with its keys; nil when it is not this partition's.
-    private func share(_ work: PrepareWork) -> TransactionShare? {
+    /// Resolves the work's keys, or returns nil if they are invalid for this partition.
+    private func transactionShare(of work: PrepareWork) -> TransactionShare? {
         guard self.partition.descriptor.entriesOf == nil else { return nil }
         var actions: [WriteRequest] = []
         for action in work.actions {
@@ -145,41 +151,41 @@ extension PartitionReplica {
             work.transaction,
             home: work.home,
             token: work.token,
-            isWhole: work.isWhole,
+            isSinglePartition: work.isOnePhase,
             actions: actions
         )
     }
 
     private func commit(
         _ id: TransactionID,
-        _ writes: UInt8?,
-        _ note: CommitNote?,
-        _ decidedAt: WallTime?,
+        writes: UInt8?,
+        note: CommitDetails?,
+        decidedAt: WallTime?,
         _ turn: inout Turn
     ) throws(WorkFailure) -> WorkReply {
         let bug = turn.settings.bug
         let kept = bug == .decisionUnsaved ? nil : note
-        var at = note == nil ? nil : turn.clocks.exact
-        let left = try self.decide(id, writes, kept, at ?? decidedAt, &turn)
-        if case .proposals(let proposals, let stamps) = left {
+        var at = note == nil ? nil : turn.clocks.unskewed
+        let left = try self.evaluateCommit(id, writes: writes, note: kept, decidedAt: at ?? decidedAt, &turn)
+        if case .proposals(let proposals, let timestamps) = left {
             let last = try self.propose(proposals, &turn)
-            return self.reply(.committed(stamps, at: at), after: last, turn)
+            return self.reply(.committed(timestamps, at: at), after: last, turn)
         }
-        // Marks of the home partition go with the decision only; others have lifted theirs as well
-        // when they found that partition's table deleted.
+        // The home partition removes intents only with a decision. Other partitions also roll
+        // theirs back if they find the home partition's table deleted.
         if bug != .decidedTwice {
-            let decision = try self.decided(on: id, turn)
+            let decision = try self.readDecision(on: id, turn)
             let isCommitted = decision?.isCommitted
             at = decision?.at.wall
-            let isLifted = isCommitted == false && bug != .liftedTakenForDone
-            if isLifted || isCommitted != true && note != nil {
+            let isRolledBack = isCommitted == false && bug != .liftedTakenForDone
+            if isRolledBack || isCommitted != true && note != nil {
                 return self.reply(.cancelled, turn)
             }
         }
         return self.reply(.committed([], at: at), turn)
     }
 
-    /// - Returns: the entry that lifts the marks; nil when there were none.
+    /// Rolls back a transaction's intents, and returns the proposed entry if one was needed.
     private func cancel(
         _ id: TransactionID,
         isOnRecord: Bool,
@@ -189,14 +195,15 @@ extension PartitionReplica {
         return try self.propose(proposal.map { [$0] } ?? [], &turn)
     }
 
-    /// Says what was decided about a transaction that this partition is home to, and does what is
-    /// left of it here.
-    private func settle(
+    /// Returns a transaction's outcome on its home partition, cancelling it if it is undecided.
+    ///
+    /// It also resolves the transaction's local intents.
+    private func resolveTransaction(
         _ id: TransactionID,
-        _ last: inout LogIndex?,
+        lastIndex last: inout LogIndex?,
         _ turn: inout Turn
     ) throws(WorkFailure) -> DecidedTransaction {
-        let decision = try self.decided(on: id, turn)
+        let decision = try self.readDecision(on: id, turn)
         let settled = DecidedTransaction(
             id,
             isCommitted: decision?.isCommitted ?? false,
@@ -206,13 +213,14 @@ extension PartitionReplica {
         if decision == nil {
             last = try self.cancel(id, isOnRecord: true, &turn) ?? last
         } else {
-            last = try self.carryOut([settled], &turn) ?? last
+            last = try self.applyDecisions([settled], &turn) ?? last
         }
         return settled
     }
 
-    /// - Returns: the last entry that took; nil when nothing was left to do.
-    private func carryOut(
+    /// Commits or rolls back the intents of decided transactions, and returns the last proposed
+    /// entry.
+    private func applyDecisions(
         _ transactions: [DecidedTransaction],
         _ turn: inout Turn
     ) throws(WorkFailure) -> LogIndex? {
@@ -222,11 +230,11 @@ extension PartitionReplica {
                 last = try self.cancel(transaction.id, isOnRecord: false, &turn) ?? last
                 continue
             }
-            let left = try self.decide(
+            let left = try self.evaluateCommit(
                 transaction.id,
-                transaction.writes,
-                nil,
-                transaction.at,
+                writes: transaction.writes,
+                note: nil,
+                decidedAt: transaction.at,
                 &turn
             )
             if case .proposals(let proposals, _) = left {
@@ -236,13 +244,13 @@ extension PartitionReplica {
         return last
     }
 
-    private func decide(
+    private func evaluateCommit(
         _ id: TransactionID,
-        _ writes: UInt8?,
-        _ note: CommitNote?,
-        _ decidedAt: WallTime?,
+        writes: UInt8?,
+        note: CommitDetails?,
+        decidedAt: WallTime?,
         _ turn: inout Turn
-    ) throws(WorkFailure) -> MarksEvaluated {
+    ) throws(WorkFailure) -> IntentResolution {
         do throws(StoreError) {
             return try self.evaluate(
                 committing: id,
@@ -258,7 +266,7 @@ extension PartitionReplica {
 
     // MARK: Reading
 
-    private func decided(
+    private func readDecision(
         on id: TransactionID,
         _ turn: Turn
     ) throws(WorkFailure) -> TransactionDecision? {
@@ -269,27 +277,27 @@ extension PartitionReplica {
         }
     }
 
-    private func holder(
+    private func tokenOwner(
         of use: TokenUse,
         by id: TransactionID,
         _ turn: Turn
     ) throws(WorkFailure) -> UInt64 {
         do throws(StoreError) {
-            return try self.claim(use, by: id, turn)
+            return try self.claimToken(use, by: id, turn)
         } catch {
             throw .store(error)
         }
     }
 
-    private func look(
+    private func readTransactionItems(
         at keys: [[UInt8]],
-        tellsItems: Bool,
+        returnsItems: Bool,
         _ turn: inout Turn
     ) throws(WorkFailure) -> WorkReply {
-        guard self.answersStrongly(turn.peers, now: turn.now) else { return .notLeader }
-        let found: [ItemSight?]?
+        guard self.canServeConsistentReads(turn.peers, now: turn.now) else { return .notLeader }
+        let found: [TransactionalItemRead?]?
         do throws(StoreError) {
-            found = try self.look(
+            found = try self.observeItems(
                 at: keys.map { ItemKey(trusted: $0) },
                 bytesMax: NodeLimits.transactionBytes,
                 &turn
@@ -297,11 +305,11 @@ extension PartitionReplica {
         } catch {
             throw .store(error)
         }
-        guard var sights = found else { return WorkReply(.transaction(.oversized)) }
-        for place in sights.indices {
-            sights[place]?.origin = nil
-            if !tellsItems { sights[place]?.image = nil }
+        guard var observations = found else { return WorkReply(.transaction(.oversized)) }
+        for index in observations.indices {
+            observations[index]?.origin = nil
+            if !returnsItems { observations[index]?.image = nil }
         }
-        return WorkReply(.transaction(.sights(sights)))
+        return WorkReply(.transaction(.observations(observations)))
     }
 }

@@ -10,7 +10,8 @@ struct ThrottledActions {
         self.actions += positions.map { ($0, throttle) }
     }
 
-    /// What the client is told: where every action was throttled, what a single request would be.
+    /// Returns the client's error: a plain throttle if all actions were throttled, else a
+    /// cancellation.
     func cancellation(beside others: [CancellationReason]) -> ServiceError {
         if let first = self.actions.first, self.actions.count == others.count {
             return ServiceError(first.throttle)

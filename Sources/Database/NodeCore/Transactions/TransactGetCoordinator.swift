@@ -7,11 +7,11 @@ import Placement
 import Primitives
 import Throttling
 
-/// A TransactGetItems under way.
+/// Executes a TransactGetItems without locks.
 ///
-/// It marks nothing. Every partition is read twice: what shows the same version both times was
-/// there in between, all at once. Where one partition has everything, one look is enough. What
-/// others were changing meanwhile is looked at anew some times, since no SDK asks again by itself.
+/// Every partition is read twice. If all versions match, the items formed a consistent snapshot
+/// between the two reads. A single partition needs only one read. Conflicts are retried here a
+/// limited number of times, because the SDKs do not retry them.
 struct TransactGetCoordinator {
     private struct Part {
         let partition: PartitionID
@@ -26,17 +26,18 @@ struct TransactGetCoordinator {
     private let keys: [ItemKey]
     let deadline: Instant
     private var parts: [Part]
-    private var isSecondLook = false
+    private var isSecondRead = false
     private var attempt = 1
     private static let attemptsMax = 25
-    /// Waiting writers try again with every tick: whoever looked only then would often meet them.
+    /// The attempts per tick; blocked writers also retry on ticks, so one attempt would often
+    /// collide.
     private static let attemptsPerTick = 5
-    /// Of the first look, by position.
-    private var sights: [ItemSight?]
-    /// Positions of what was in transition, or changed.
+    /// The results of the first read, by position in the request.
+    private var observations: [TransactionalItemRead?]
+    /// The positions of items that had a write intent or changed between the reads.
     private var conflicts: [Int] = []
     private var throttles = ThrottledActions()
-    private(set) var answer: Answer?
+    private(set) var response: OperationOutcome?
 
     init(
         _ request: TransactGetItemsRequest,
@@ -53,83 +54,83 @@ struct TransactGetCoordinator {
         self.parts = plan.parts.map {
             Part(partition: $0.partition, table: $0.table, positions: $0.positions)
         }
-        self.sights = plan.keys.map { _ in nil }
+        self.observations = plan.keys.map { _ in nil }
     }
 
     var isStalled: Bool { self.parts.contains { $0.state == .stalled } }
 
-    mutating func next(_ catalog: Catalog, now: Instant) -> [Coordinator.Work] {
-        guard self.answer == nil else { return [] }
+    mutating func nextWork(_ catalog: Catalog, now: Instant) -> [Coordinator.Work] {
+        guard self.response == nil else { return [] }
         var work: [Coordinator.Work] = []
-        for place in self.parts.indices where self.parts[place].state == .stalled {
-            guard !catalog.isSucceeded(self.parts[place].partition, in: self.parts[place].table)
+        for index in self.parts.indices where self.parts[index].state == .stalled {
+            guard !catalog.isReplacedByChildren(self.parts[index].partition, in: self.parts[index].table)
             else {
-                self.answer = .notLeader(hint: nil)
+                self.response = .notLeader(hint: nil)
                 return []
             }
-            guard let partition = catalog.map.partition(self.parts[place].partition) else {
-                self.answer = .failure(.requestedResourceNotFound)
+            guard let partition = catalog.map.partition(self.parts[index].partition) else {
+                self.response = .failure(.requestedResourceNotFound)
                 return []
             }
             guard now < self.deadline else {
-                self.answer = .failure(.internalServer)
+                self.response = .failure(.internalServer)
                 return []
             }
-            let look = TransactionWork.look(
-                keys: self.parts[place].positions.map { self.keys[$0].bytes },
-                tellsItems: !self.isSecondLook
+            let read = TransactionWork.read(
+                keys: self.parts[index].positions.map { self.keys[$0].bytes },
+                tellsItems: !self.isSecondRead
             )
-            work.append(.init(place, partition, .transaction(look), until: self.deadline))
+            work.append(.init(index, partition, .transaction(read), until: self.deadline))
         }
         return work
     }
 
-    mutating func sent(_ part: Int) { self.parts[part].state = .waiting }
+    mutating func markSent(_ part: Int) { self.parts[part].state = .waiting }
 
-    /// - Returns: whether the next look may begin at once.
-    mutating func take(_ result: WorkResult, of part: Int, _ bug: Bug?) -> Bool {
+    /// Records a partition's result, and returns whether the next read may start at once.
+    mutating func handleResult(_ result: WorkResult, of part: Int, _ bug: Bug?) -> Bool {
         if case .transaction(.oversized) = result {
-            self.answer = .failure(Self.oversized)
+            self.response = .failure(Self.oversized)
             return false
         }
-        var sights: [ItemSight?] = []
+        var observations: [TransactionalItemRead?] = []
         switch result {
-        case .transaction(.sights(let found)): sights = found
+        case .transaction(.observations(let found)): observations = found
         case .throttled(let throttle): self.throttles.add(throttle, of: self.parts[part].positions)
         default:
-            // Nothing was changed by asking: somebody else may lead.
+            // Reads are safe to retry, possibly with another leader.
             self.parts[part].state = .stalled
             return false
         }
         self.parts[part].state = .done
-        for (position, sight) in zip(self.parts[part].positions, sights) {
-            let known = self.isSecondLook ? self.sights[position]?.version : sight?.version
-            if sight == nil || sight?.version != known { self.conflicts.append(position) }
-            if !self.isSecondLook { self.sights[position] = sight }
+        for (position, observation) in zip(self.parts[part].positions, observations) {
+            let known = self.isSecondRead ? self.observations[position]?.version : observation?.version
+            if observation == nil || observation?.version != known { self.conflicts.append(position) }
+            if !self.isSecondRead { self.observations[position] = observation }
         }
         guard self.parts.allSatisfy({ $0.state == .done }) else { return false }
         guard self.conflicts.isEmpty, self.throttles.isEmpty else {
             guard self.attempt < Self.attemptsMax, self.throttles.isEmpty else {
-                self.answer = .failure(self.cancellation)
+                self.response = .failure(self.cancellation)
                 return false
             }
-            self.beginAnew()
+            self.restart()
             return self.attempt % Self.attemptsPerTick != 0
         }
-        guard !self.isSecondLook, self.parts.count > 1, bug != .readMixesMoments else {
-            self.answer = self.success()
+        guard !self.isSecondRead, self.parts.count > 1, bug != .readMixesMoments else {
+            self.response = self.successResponse()
             return false
         }
-        self.isSecondLook = true
-        for place in self.parts.indices { self.parts[place].state = .stalled }
+        self.isSecondRead = true
+        for index in self.parts.indices { self.parts[index].state = .stalled }
         return true
     }
 
-    private mutating func beginAnew() {
+    private mutating func restart() {
         self.attempt += 1
-        self.isSecondLook = false
+        self.isSecondRead = false
         self.conflicts = []
-        for place in self.parts.indices { self.parts[place].state = .stalled }
+        for index in self.parts.indices { self.parts[index].state = .stalled }
     }
 
     private static let oversized = ServiceError.validation("Payload in response is too large.")
@@ -140,14 +141,14 @@ struct TransactGetCoordinator {
         return self.throttles.cancellation(beside: reasons)
     }
 
-    /// What it took, however often it had to look.
-    var bill: [Charge] {
-        guard case .success = self.answer else { return [] }
+    /// The consumed capacity, which is charged once regardless of retries.
+    var charges: [CapacityCharge] {
+        guard case .success = self.response else { return [] }
         return self.parts.flatMap { part in
             part.positions.map {
-                Charge(
+                CapacityCharge(
                     .read,
-                    halfUnits: self.sights[$0]?.halfUnits ?? 0,
+                    halfUnits: self.observations[$0]?.halfUnits ?? 0,
                     to: part.table,
                     in: part.partition,
                     at: self.keys[$0]
@@ -156,8 +157,8 @@ struct TransactGetCoordinator {
         }
     }
 
-    private func success() -> Answer {
-        let items = self.sights.map { $0?.image.map { Item(trusted: $0) } }
+    private func successResponse() -> OperationOutcome {
+        let items = self.observations.map { $0?.image.map { Item(trusted: $0) } }
         let bytes = items.reduce(0) { $0 + ($1?.size ?? 0) }
         guard bytes <= NodeLimits.transactionBytes else { return .failure(Self.oversized) }
         let shown = zip(items, self.projections).map { item, projection in
@@ -165,19 +166,19 @@ struct TransactGetCoordinator {
             let part = projection.apply(to: item)
             return part.isEmpty ? nil : part
         }
-        var text = TextBudget(itemBytes: bytes)
-        guard shown.allSatisfy({ text.takes($0) }) else { return .failure(Self.oversized) }
+        var text = ResponseSizeBudget(itemBytes: bytes)
+        guard shown.allSatisfy({ text.admit($0) }) else { return .failure(Self.oversized) }
         var response = TransactGetItemsResponse(items: shown)
-        if self.request.tellsVersions {
-            response.notes = zip(self.sights, items).map { sight, item in
-                guard case .stamped(let stamp) = sight?.version else { return VersionNote() }
-                return VersionNote(stamp: stamp, write: item?.writeID)
+        if self.request.reportsVersions {
+            response.versions = zip(self.observations, items).map { observation, item in
+                guard case .timestamped(let timestamp) = observation?.version else { return ItemVersionInfo() }
+                return ItemVersionInfo(timestamp: timestamp, write: item?.writeID)
             }
         }
         for get in self.request.gets
         where !response.consumed.contains(where: { $0.table == get.table }) {
             let own = self.request.gets.indices.filter { self.request.gets[$0].table == get.table }
-            let halfUnits = own.reduce(0) { $0 + (self.sights[$1]?.halfUnits ?? 0) }
+            let halfUnits = own.reduce(0) { $0 + (self.observations[$1]?.halfUnits ?? 0) }
             guard
                 var consumed = Capacity.consumed(
                     self.request.returnConsumedCapacity,

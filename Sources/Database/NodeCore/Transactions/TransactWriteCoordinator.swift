@@ -8,34 +8,35 @@ import Primitives
 import RaftGroups
 import Throttling
 
-/// A TransactWriteItems under way.
+/// Executes a TransactWriteItems with two-phase commit.
 ///
-/// ```
-/// checkingToken ─▶ preparing ─▶ deciding ─▶ committing ─▶ over
-///                    ▲ └───────────┴─▶ cancelling ─▶ over
-///                    └── behind another ──┘  └─▶ committing, of what it repeats
-/// ```
+/// The normal phases are `checkingToken`, `preparing`, `deciding`, `committing` and `over`. A
+/// failure while preparing or deciding leads to `cancelling`. From there the coordinator finishes,
+/// prepares again behind a concurrent request with the same token, or commits the earlier
+/// transaction that this request repeats.
 ///
-/// Every partition judges its actions and marks their keys. If all could, the home partition, that
-/// of the first key, puts the decision on record; from there on the transaction happens, whatever
-/// becomes of this node. The client hears of success when every partition has carried out its part,
-/// so that nobody reads the past afterwards. What one partition has whole is one log entry there.
+/// Each partition evaluates its actions and places write intents on their keys. If all succeed, the
+/// home partition (that of the first key) logs the commit decision. From then on the transaction
+/// commits even if this node fails. The client receives success only after every partition has
+/// applied its part, so later reads cannot see the old state. A single-partition transaction
+/// commits in one log entry.
 ///
-/// A share is with one leader at a time, and never sent again when its answer is lost: one that
-/// comes late finds the transaction cancelled at home.
+/// A prepare is sent to one leader at a time and is never resent if its response is lost. If it
+/// arrives late, its intents are rolled back because the home partition reports the transaction as
+/// cancelled.
 struct TransactWriteCoordinator {
     enum Phase: Equatable {
         case checkingToken, preparing, deciding, committing, cancelling, over
     }
 
-    /// What is known of a part in this phase.
+    /// The state of a part in the current phase.
     private enum Progress: Equatable {
         case unsent, sent
-        /// The partition has marked its keys.
-        case marked
-        /// It has not, and will not.
-        case refused
-        /// It may have, or may do so later.
+        /// The partition has placed its write intents.
+        case prepared
+        /// The partition has placed no intents and never will.
+        case rejected
+        /// The partition may have placed intents, or may still do so.
         case unknown
         case done
 
@@ -49,14 +50,14 @@ struct TransactWriteCoordinator {
         var progress = Progress.unsent
     }
 
-    /// Why the transaction does not happen.
-    private enum Refusal {
+    /// The reason why this attempt does not commit.
+    private enum Rejection {
         case error(ServiceError)
-        /// Another request with the same token is under way.
+        /// Another request with the same token is in flight.
         case running
-        /// This one repeats what was done.
+        /// The request repeats a committed transaction.
         case repeated(TokenRecord)
-        /// One of its partitions is split or merged: it begins anew with the heirs.
+        /// A partition is being split or merged, so the request restarts with its children.
         case moved
     }
 
@@ -65,34 +66,34 @@ struct TransactWriteCoordinator {
     private let actions: [ActionPlan]
     private let keys: [ItemKey]
     let token: TokenUse?
-    /// Where uses of the token are found.
+    /// The partition that records uses of the idempotency token.
     let tokenPartition: PartitionID?
-    /// Other regions have all or none of what it writes, as they have the same tables.
-    private let isShared: Bool
+    /// Whether all global tables in the transaction have the same regions.
+    private let hasSameRegions: Bool
     private let begin: Instant
-    /// Since when partitions have been asked, this time.
+    /// The start of the current prepare attempt.
     private var preparingSince: Instant?
-    /// Until then shares look for leaders.
+    /// The deadline for the prepares to find their leaders.
     let deadline: Instant
-    /// Until then the coordinator may decide.
+    /// The deadline after which the coordinator leaves the transaction to recovery.
     private let end: Instant
     private(set) var id: TransactionID
     private(set) var phase: Phase
     private var parts: [Part]
-    private var isWhole: Bool
+    private var isOnePhase: Bool
     private var tokenProgress = Progress.unsent
-    /// By position.
-    private var answers: [ActionAnswer?]
-    private var refusal: Refusal?
+    /// The result of each action, by position in the request.
+    private var results: [TransactionActionResult?]
+    private var rejection: Rejection?
     private var throttles = ThrottledActions()
-    /// It began anew behind a request with the same token.
+    /// Whether the coordinator restarted behind a request with the same token.
     private var followsAnother = false
-    /// The decision was sent and not answered: it may stand.
+    /// Whether a commit decision got no response, and so may be in the log.
     private var mayBeDecided = false
     private var decidedAt: WallTime?
-    /// What the request repeats.
+    /// The record of the earlier transaction that this request repeats.
     private(set) var repeated: TokenRecord?
-    private(set) var answer: Answer?
+    private(set) var response: OperationOutcome?
 
     init(
         _ request: TransactWriteItemsRequest,
@@ -113,17 +114,17 @@ struct TransactWriteCoordinator {
         self.keys = plan.keys
         self.token = token
         self.deadline = deadline
-        self.end = deadline + NodeLimits.forwardPatience
-        self.id = TransactionID(time: time, kind: token?.kind ?? chance, chance: chance)
+        self.end = deadline + NodeLimits.forwardTimeout
+        self.id = TransactionID(time: time, requestHash: token?.requestHash ?? chance, nonce: chance)
         self.parts = plan.parts.map {
             Part(partition: $0.partition, table: $0.table, positions: $0.positions)
         }
-        self.isWhole = plan.parts.count == 1
-        self.answers = request.actions.map { _ in nil }
+        self.isOnePhase = plan.parts.count == 1
+        self.results = request.actions.map { _ in nil }
         self.tokenPartition = tokenPartition
-        self.isShared = plan.isShared
+        self.hasSameRegions = plan.hasSameRegions
         self.phase = .preparing
-        // The home partition looks by itself.
+        // If the home partition owns the token, it checks the token while preparing.
         if self.isTokenElsewhere { self.phase = .checkingToken }
     }
 
@@ -136,12 +137,12 @@ struct TransactWriteCoordinator {
             ? self.tokenProgress == .unsent : self.parts.contains { $0.progress == .unsent }
     }
 
-    /// What the token's partition is to hear at the end.
-    var lastWord: TransactionWork? {
+    /// The notification for the token's partition once the transaction has finished.
+    var finalTokenWork: TransactionWork? {
         guard let token = self.token else { return nil }
-        switch self.answer {
-        case .success where self.isTokenElsewhere: return .noteToken(token, self.id)
-        // Of an internal error nobody knows what comes after it.
+        switch self.response {
+        case .success where self.isTokenElsewhere: return .recordToken(token, self.id)
+        // Keep the claim after an internal error, because the transaction may still commit.
         case .failure(let error) where error.kind != .internalServer:
             return .releaseToken(token, self.id)
         case .notLeader: return .releaseToken(token, self.id)
@@ -151,7 +152,7 @@ struct TransactWriteCoordinator {
 
     // MARK: Parts
 
-    mutating func next(_ catalog: Catalog, now: Instant) -> [Coordinator.Work] {
+    mutating func nextWork(_ catalog: Catalog, now: Instant) -> [Coordinator.Work] {
         while true {
             let phase = self.phase
             let work = self.work(catalog, now: now)
@@ -162,73 +163,75 @@ struct TransactWriteCoordinator {
     private mutating func work(_ catalog: Catalog, now: Instant) -> [Coordinator.Work] {
         guard self.phase != .over else { return [] }
         guard now < self.end else {
-            // From here on the partitions find out among themselves.
+            // Recovery on the partitions takes over from here.
             if self.phase == .cancelling {
-                self.endCancelled(mayGoOn: false)
+                self.finishCancelling(canRetry: false)
             } else {
                 self.finish(.failure(.internalServer))
             }
             return []
         }
-        let deadline = min(now + NodeLimits.forwardPatience, self.end)
+        let deadline = min(now + NodeLimits.forwardTimeout, self.end)
         if self.phase == .checkingToken { return self.tokenWork(catalog, now) }
         var work: [Coordinator.Work] = []
-        for place in self.parts.indices where self.parts[place].progress == .unsent {
-            if self.phase == .preparing, self.hasMoved(place, catalog) {
-                self.parts[place].progress = .refused
-                self.refusal = self.refusal ?? .moved
-                self.moveOn()
-                // What follows belongs to the next phase.
+        for index in self.parts.indices where self.parts[index].progress == .unsent {
+            if self.phase == .preparing, self.hasMoved(index, catalog) {
+                self.parts[index].progress = .rejected
+                self.rejection = self.rejection ?? .moved
+                self.advancePhase()
+                // The remaining parts belong to the next phase.
                 if self.phase != .preparing { break }
                 continue
             }
-            let isLate = self.phase == .preparing && self.isLate(place, now)
-            // What is marked has to be written or lifted, also in a table that is going.
+            let timedOut = self.phase == .preparing && self.hasTimedOut(index, now)
+            // Intents must be committed or rolled back even in a table that is being deleted.
             let isWanted =
-                self.phase != .preparing || catalog.serves(self.parts[place].table)
-            guard !isLate, isWanted,
-                let partition = catalog.map.partition(self.parts[place].partition)
+                self.phase != .preparing || catalog.serves(self.parts[index].table)
+            guard !timedOut, isWanted,
+                let partition = catalog.map.partition(self.parts[index].partition)
             else {
-                self.close(place, isLate: isLate)
+                self.abandonPart(index, timedOut: timedOut)
                 continue
             }
             work.append(
-                .init(place, partition, .transaction(self.work(of: place)), until: deadline)
+                .init(index, partition, .transaction(self.work(of: index)), until: deadline)
             )
         }
         return work
     }
 
-    /// A partition that is to close marks no more keys, and waits for those that it has to be
-    /// lifted: who waited for it while holding others could wait for ever.
-    private func hasMoved(_ place: Int, _ catalog: Catalog) -> Bool {
-        let id = self.parts[place].partition
-        return catalog.isSucceeded(id, in: self.parts[place].table)
-            || !self.isWhole && catalog.lineage.isDraining(id)
+    /// Returns whether a part's partition was replaced or is draining.
+    ///
+    /// A draining partition rejects new intents and waits for existing ones to resolve. Waiting for
+    /// it while holding other intents could deadlock.
+    private func hasMoved(_ index: Int, _ catalog: Catalog) -> Bool {
+        let id = self.parts[index].partition
+        return catalog.isReplacedByChildren(id, in: self.parts[index].table)
+            || !self.isOnePhase && catalog.lineage.isDraining(id)
     }
 
     /// Whether a part is no longer worth waiting for.
-    private mutating func isLate(_ place: Int, _ now: Instant) -> Bool {
+    private mutating func hasTimedOut(_ index: Int, _ now: Instant) -> Bool {
         let since = self.preparingSince ?? now
         self.preparingSince = since
         guard now < self.deadline else { return true }
-        // Another transaction holds what it wants.
-        guard self.answers[self.parts[place].positions[0]] != nil else { return false }
-        let isHopeless = self.parts.contains { $0.progress == .refused || $0.progress == .unknown }
-        return isHopeless || now >= since + NodeLimits.conflictPatience
+        // A part that has a result but is unsent is blocked by another transaction.
+        guard self.results[self.parts[index].positions[0]] != nil else { return false }
+        let isHopeless = self.parts.contains { $0.progress == .rejected || $0.progress == .unknown }
+        return isHopeless || now >= since + NodeLimits.conflictTimeout
     }
 
     private mutating func tokenWork(_ catalog: Catalog, _ now: Instant) -> [Coordinator.Work] {
-        let deadline = self.begin + NodeLimits.tokenPatience
+        let deadline = self.begin + NodeLimits.tokenTimeout
         guard self.tokenProgress == .unsent else { return [] }
-        if let id = self.tokenPartition, catalog.isSucceeded(id, in: self.parts[0].table) {
+        if let id = self.tokenPartition, catalog.isReplacedByChildren(id, in: self.parts[0].table) {
             self.finish(.notLeader(hint: nil))
             return []
         }
         guard now < deadline, let token = self.token,
             let partition = self.tokenPartition.flatMap({ catalog.map.partition($0) })
         else {
-            // A partition that does not answer keeps nobody from writing elsewhere.
+            // An unavailable token partition must not block writes to other partitions.
             self.phase = .preparing
             return []
         }
@@ -236,17 +239,17 @@ struct TransactWriteCoordinator {
         return [.init(self.parts.count, partition, claim, until: deadline)]
     }
 
-    private func work(of place: Int) -> TransactionWork {
+    private func work(of index: Int) -> TransactionWork {
         switch self.phase {
         case .preparing:
             .prepare(
                 PrepareWork(
                     TransactionTag(self.id, writes: self.writeCount),
                     home: self.home,
-                    token: place == 0 ? self.token : nil,
-                    isWhole: self.isWhole,
-                    table: self.parts[place].table,
-                    actions: self.parts[place].positions.map { self.actions[$0] },
+                    token: index == 0 ? self.token : nil,
+                    isOnePhase: self.isOnePhase,
+                    table: self.parts[index].table,
+                    actions: self.parts[index].positions.map { self.actions[$0] },
                     isCounted: self.request.returnConsumedCapacity != .none
                 )
             )
@@ -254,10 +257,10 @@ struct TransactWriteCoordinator {
             .commit(
                 self.id,
                 writes: self.changeCount,
-                CommitNote(
+                CommitDetails(
                     others: self.parts.dropFirst().map(\.partition),
                     token: self.token,
-                    readUnits: self.answers.map { $0?.readUnits ?? 0 }
+                    readUnits: self.results.map { $0?.readUnits ?? 0 }
                 )
             )
         case .committing:
@@ -272,15 +275,17 @@ struct TransactWriteCoordinator {
         }
     }
 
-    /// Items that change, of tables that other regions have, too; 0 where some regions have one of
-    /// the tables and not another, so that none can tell what it has to wait for.
+    /// The number of changed items in global tables.
+    ///
+    /// It is 0 if the tables have different regions, because a region could not know how many items
+    /// to expect.
     private var changeCount: UInt8 {
-        self.isShared ? UInt8(self.answers.count { $0?.isChange == true }) : 0
+        self.hasSameRegions ? UInt8(self.results.count { $0?.isChange == true }) : 0
     }
 
-    /// What is known of that before anybody has looked.
+    /// An upper bound on `changeCount` that is known before the prepare phase.
     private var writeCount: UInt8 {
-        guard self.isShared else { return 0 }
+        guard self.hasSameRegions else { return 0 }
         return UInt8(
             self.request.actions.count {
                 if case .check = $0.action { false } else { true }
@@ -288,7 +293,7 @@ struct TransactWriteCoordinator {
         )
     }
 
-    mutating func sent(_ part: Int) {
+    mutating func markSent(_ part: Int) {
         if part == self.parts.count {
             self.tokenProgress = .sent
         } else {
@@ -297,54 +302,55 @@ struct TransactWriteCoordinator {
         }
     }
 
-    /// A part for which there is nobody.
-    private mutating func close(_ place: Int, isLate: Bool) {
-        // What was decided has nothing to change in a table that is gone.
+    /// Ends a part that has timed out or whose table is gone.
+    private mutating func abandonPart(_ index: Int, timedOut: Bool) {
+        // A deleted table has nothing left to commit or roll back.
         let isGone = self.phase == .committing || self.phase == .cancelling
-        self.parts[place].progress = isGone ? .done : .refused
-        // Others may have heard of the decision before the home partition's table went.
-        if !isGone, self.mayBeDecided { self.refusal = .error(.internalServer) }
-        // Its table's stream outlives the table, and may never tell of this write.
+        self.parts[index].progress = isGone ? .done : .rejected
+        // Other partitions may have learned the decision before the home table was deleted.
+        if !isGone, self.mayBeDecided { self.rejection = .error(.internalServer) }
+        // The table's stream outlives the table and may never show this write.
         if self.phase == .committing, self.repeated == nil {
-            self.refusal = .error(.internalServer)
+            self.rejection = .error(.internalServer)
         }
-        // What another partition said of the request as a whole tells more.
-        if !isGone, self.refusal == nil {
-            self.refusal = (isLate ? self.lateness(of: place) : .requestedResourceNotFound)
+        // Keep an earlier rejection of the whole request, which is more informative.
+        if !isGone, self.rejection == nil {
+            self.rejection = (timedOut ? self.timeoutError(of: index) : .requestedResourceNotFound)
                 .map { .error($0) }
         }
-        self.moveOn()
+        self.advancePhase()
     }
 
-    /// Why nothing more is known of a part; nil when what its partition said is the reason.
-    private func lateness(of place: Int) -> ServiceError? {
-        let answers = self.parts[place].positions.map { self.answers[$0] }
-        if answers.contains(where: { $0?.holder?.isTwin(of: self.id) == true }) {
+    /// Returns the error for a timed-out part, or nil if its cancellation reasons explain the
+    /// failure.
+    private func timeoutError(of index: Int) -> ServiceError? {
+        let results = self.parts[index].positions.map { self.results[$0] }
+        if results.contains(where: { $0?.holder?.isSameRequest(as: self.id) == true }) {
             return .transactionInProgress
         }
-        guard answers[0] == nil else { return nil }
+        guard results[0] == nil else { return nil }
         return self.followsAnother ? .transactionInProgress : .internalServer
     }
 
-    // MARK: Answers of partitions
+    // MARK: Partition results
 
-    /// - Returns: whether there is more to be sent.
-    mutating func take(_ result: WorkResult, of part: Int, _ bug: Bug?) -> Bool {
-        if part == self.parts.count { return self.takeToken(result) }
+    /// Records a part's result, and returns whether there is more to send now.
+    mutating func handleResult(_ result: WorkResult, of part: Int, _ bug: Bug?) -> Bool {
+        if part == self.parts.count { return self.handleTokenResult(result) }
         precondition(self.parts[part].progress == .sent, "an answer that nobody waits for")
         switch self.phase {
-        case .preparing: self.takePrepared(result, part)
-        case .deciding: self.takeDecision(result, part, bug)
-        case .committing, .cancelling: self.takeFinished(result, part)
+        case .preparing: self.handlePrepareResult(result, of: part)
+        case .deciding: self.handleDecisionResult(result, of: part, bug)
+        case .committing, .cancelling: self.handleFinishResult(result, of: part)
         case .checkingToken, .over: preconditionFailure("nothing was sent")
         }
         let phase = self.phase
-        self.moveOn()
-        // What begins anew behind another request does so with the next tick.
+        self.advancePhase()
+        // A restart behind another request waits for the next tick.
         return self.phase != phase && self.phase != .over && self.phase != .preparing
     }
 
-    private mutating func takeToken(_ result: WorkResult) -> Bool {
+    private mutating func handleTokenResult(_ result: WorkResult) -> Bool {
         guard self.phase == .checkingToken else { return false }
         if case .notLeader = result {
             self.tokenProgress = .unsent
@@ -358,69 +364,70 @@ struct TransactWriteCoordinator {
         return true
     }
 
-    private mutating func takePrepared(_ result: WorkResult, _ part: Int) {
-        var progress = Progress.refused
+    private mutating func handlePrepareResult(_ result: WorkResult, of part: Int) {
+        var progress = Progress.rejected
         switch result {
-        case .transaction(.prepared(let answers)):
-            self.note(answers, of: part)
-            progress = self.isWhole ? .done : .marked
-        case .transaction(.refused(let answers)):
-            self.note(answers, of: part)
-            if answers.allSatisfy({ $0.isPossible || $0.holder.map(self.waits) ?? false }) {
+        case .transaction(.prepared(let results)):
+            self.recordResults(results, of: part)
+            progress = self.isOnePhase ? .done : .prepared
+        case .transaction(.rejected(let results)):
+            self.recordResults(results, of: part)
+            if results.allSatisfy({ $0.isPossible || $0.holder.map(self.shouldWait) ?? false }) {
                 progress = .unsent
             }
         case .throttled(let throttle):
             self.throttles.add(throttle, of: self.parts[part].positions)
         case .transaction(.tooLarge):
-            self.isWhole = false
+            self.isOnePhase = false
             progress = .unsent
         case .transaction(.tokenUsed(let record, let isRunning)):
-            self.takeUsed(record, isRunning: isRunning, part)
+            self.handleUsedToken(record, isRunning: isRunning, part: part)
             return
-        case .transaction(.token): self.refusal = .error(.tokenMismatch)
+        case .transaction(.token): self.rejection = .error(.tokenMismatch)
         case .notLeader: progress = .unsent
         case .unknown:
             progress = .unknown
-            self.refusal = .error(.internalServer)
-        default: self.refusal = .error(.internalServer)
+            self.rejection = .error(.internalServer)
+        default: self.rejection = .error(.internalServer)
         }
         self.parts[part].progress = progress
     }
 
-    /// The older of two transactions waits for the younger, which gives way; and of the same
-    /// request, made twice, the home partition lets only one go on.
-    private func waits(for holder: TransactionID) -> Bool {
-        self.id < holder || self.id.isTwin(of: holder)
+    /// Applies wait-die: an older transaction waits, and a younger one is cancelled.
+    ///
+    /// Duplicates of one request also wait, because the home partition lets only one proceed.
+    private func shouldWait(for holder: TransactionID) -> Bool {
+        self.id < holder || self.id.isSameRequest(as: holder)
     }
 
-    private mutating func note(_ answers: [ActionAnswer], of part: Int) {
-        for (position, answer) in zip(self.parts[part].positions, answers) {
-            self.answers[position] = answer
+    private mutating func recordResults(_ results: [TransactionActionResult], of part: Int) {
+        for (position, response) in zip(self.parts[part].positions, results) {
+            self.results[position] = response
         }
     }
 
-    /// The home partition knows the token.
-    private mutating func takeUsed(_ record: TokenRecord, isRunning: Bool, _ part: Int) {
-        self.parts[part].progress = .refused
+    /// Handles the home partition's report that the token is already in use.
+    private mutating func handleUsedToken(_ record: TokenRecord, isRunning: Bool, part: Int) {
+        self.parts[part].progress = .rejected
         if record.fingerprint != self.token?.fingerprint {
-            self.refusal = .error(.tokenMismatch)
+            self.rejection = .error(.tokenMismatch)
         } else if isRunning {
-            self.refusal = .running
+            self.rejection = .running
         } else {
-            self.refusal = .repeated(record)
+            self.rejection = .repeated(record)
         }
     }
 
-    private mutating func takeDecision(_ result: WorkResult, _ part: Int, _ bug: Bug?) {
+    private mutating func handleDecisionResult(_ result: WorkResult, of part: Int, _ bug: Bug?) {
         switch result {
-        case .transaction(.committed(let stamps, let decidedAt)):
+        case .transaction(.committed(let timestamps, let decidedAt)):
             self.decidedAt = decidedAt
-            self.note(stamps, of: part)
+            self.recordTimestamps(timestamps, of: part)
             self.parts[part].progress = .done
-            if bug == .successBeforeCommits { self.finish(self.success()) }
+            if bug == .successBeforeCommits { self.finish(self.successResponse()) }
         case .transaction(.cancelled):
-            self.parts[part].progress = .refused
-            self.refusal = .error(.internalServer)
+            self.parts[part].progress = .rejected
+            self.rejection = .error(.internalServer)
         case .notLeader: self.parts[part].progress = .unsent
         default:
             self.mayBeDecided = bug != .decidedYetRefused
@@ -428,28 +435,28 @@ struct TransactWriteCoordinator {
         }
     }
 
-    private mutating func takeFinished(_ result: WorkResult, _ part: Int) {
+    private mutating func handleFinishResult(_ result: WorkResult, of part: Int) {
         switch result {
-        case .transaction(.committed(let stamps, _)):
-            self.note(stamps, of: part)
+        case .transaction(.committed(let timestamps, _)):
+            self.recordTimestamps(timestamps, of: part)
             self.parts[part].progress = .done
         case .transaction(.cancelled):
             // The home partition's table was deleted after the decision, which is lost with it.
-            if self.phase == .committing { self.refusal = .error(.internalServer) }
+            if self.phase == .committing { self.rejection = .error(.internalServer) }
             self.parts[part].progress = .done
         default: self.parts[part].progress = .unsent
         }
     }
 
-    private mutating func note(_ stamps: [Stamp?], of part: Int) {
-        // Of what was carried out before the rest is told.
-        guard stamps.count == self.parts[part].positions.count else { return }
-        for (position, stamp) in zip(self.parts[part].positions, stamps) {
-            guard let note = self.answers[position]?.note else { continue }
-            self.answers[position]?.note = VersionNote(
-                stamp: stamp,
+    private mutating func recordTimestamps(_ timestamps: [HybridTimestamp?], of part: Int) {
+        // A part that was partly committed earlier returns only the remaining timestamps.
+        guard timestamps.count == self.parts[part].positions.count else { return }
+        for (position, timestamp) in zip(self.parts[part].positions, timestamps) {
+            guard let note = self.results[position]?.note else { continue }
+            self.results[position]?.note = ItemVersionInfo(
+                timestamp: timestamp,
                 write: note.write,
-                previousStamp: note.previousStamp,
+                previousTimestamp: note.previousTimestamp,
                 previousWrite: note.previousWrite
             )
         }
@@ -457,93 +464,95 @@ struct TransactWriteCoordinator {
 
     // MARK: Phases
 
-    /// Goes on once nothing of this phase is open.
-    private mutating func moveOn() {
+    /// Enters the next phase once all parts of the current one have finished.
+    private mutating func advancePhase() {
         guard self.phase != .over, !self.parts.contains(where: \.progress.isOpen) else { return }
         switch self.phase {
         case .preparing:
-            if self.parts.allSatisfy({ $0.progress == .marked }) {
-                self.begin(.deciding) { $0 == 0 }
+            if self.parts.allSatisfy({ $0.progress == .prepared }) {
+                self.beginPhase(.deciding) { $0 == 0 }
             } else if self.parts.allSatisfy({ $0.progress == .done }) {
-                self.finish(self.success())
+                self.finish(self.successResponse())
             } else {
                 self.beginCancelling()
             }
         case .deciding:
             if self.parts[0].progress == .done {
-                self.begin(.committing) { $0 > 0 }
+                self.beginPhase(.committing) { $0 > 0 }
             } else {
                 self.beginCancelling()
             }
         case .committing:
-            if case .error(let error) = self.refusal {
+            if case .error(let error) = self.rejection {
                 self.finish(.failure(error))
             } else {
-                self.finish(self.success())
+                self.finish(self.successResponse())
             }
-        case .cancelling: self.endCancelled(mayGoOn: true)
+        case .cancelling: self.finishCancelling(canRetry: true)
         case .checkingToken, .over: preconditionFailure("no partition was asked")
         }
     }
 
-    private mutating func begin(_ phase: Phase, _ isConcerned: (Int) -> Bool) {
+    private mutating func beginPhase(_ phase: Phase, _ isConcerned: (Int) -> Bool) {
         self.phase = phase
-        for place in self.parts.indices where isConcerned(place) {
-            self.parts[place].progress = .unsent
+        for index in self.parts.indices where isConcerned(index) {
+            self.parts[index].progress = .unsent
         }
-        self.moveOn()
+        self.advancePhase()
     }
 
     private mutating func beginCancelling() {
         let parts = self.parts
-        // What is whole in one partition has marked nothing.
-        let mayHaveMarks = !self.isWhole
-        self.begin(.cancelling) {
-            parts[$0].progress == .marked || mayHaveMarks && parts[$0].progress == .unknown
+        // A one-phase transaction places no intents.
+        let mayHaveIntents = !self.isOnePhase
+        self.beginPhase(.cancelling) {
+            parts[$0].progress == .prepared || mayHaveIntents && parts[$0].progress == .unknown
         }
     }
 
-    /// No partition has marks of the transaction, as far as they answered.
-    private mutating func endCancelled(mayGoOn: Bool) {
-        switch self.refusal {
-        case .running where mayGoOn:
-            // A new transaction: what is still on its way concerns the former one.
+    /// Retries or finishes after all responding partitions have rolled back their intents.
+    private mutating func finishCancelling(canRetry: Bool) {
+        switch self.rejection {
+        case .running where canRetry:
+            // Use a new ID, so that messages still in flight affect only the previous attempt.
             self.id = self.id.next
             self.followsAnother = true
             self.preparingSince = nil
-            self.refusal = nil
-            self.answers = self.answers.map { _ in nil }
+            self.rejection = nil
+            self.results = self.results.map { _ in nil }
             self.throttles = ThrottledActions()
             self.phase = .preparing
-            for place in self.parts.indices { self.parts[place].progress = .unsent }
-        case .repeated(let record) where mayGoOn && self.repeated == nil:
-            // Its partitions may not have heard of the decision, or have a part of it left to do.
+            for index in self.parts.indices { self.parts[index].progress = .unsent }
+        case .repeated(let record) where canRetry && self.repeated == nil:
+            // The earlier transaction may not have finished committing on all partitions.
             self.repeated = record
             self.id = record.transaction
-            self.begin(.committing) { _ in true }
+            self.beginPhase(.committing) { _ in true }
         case .running, .repeated: self.finish(.failure(.transactionInProgress))
-        case .moved: self.finish(mayGoOn ? .notLeader(hint: nil) : .failure(.internalServer))
+        case .moved: self.finish(canRetry ? .notLeader(hint: nil) : .failure(.internalServer))
         case .error(let error): self.finish(.failure(error))
         case nil: self.finish(.failure(self.cancellation))
         }
     }
 
-    private mutating func finish(_ answer: Answer) {
+    private mutating func finish(_ response: OperationOutcome) {
         self.phase = .over
-        self.answer = answer
+        self.response = response
     }
 
     private var cancellation: ServiceError {
-        let answers = self.answers.map { $0 ?? ActionAnswer() }
-        if let all = answers.first(where: \.refusesAll) {
+        let results = self.results.map { $0 ?? TransactionActionResult() }
+        if let all = results.first(where: \.rejectsRequest) {
             return .validation(all.reason.message ?? "")
         }
-        return self.throttles.cancellation(beside: answers.map(\.reason))
+        return self.throttles.cancellation(beside: results.map(\.reason))
     }
 
-    /// What it took: a cancellation costs too, unless by a throttle; a repetition is a read.
-    var bill: [Charge] {
-        switch self.answer {
+    /// The consumed capacity.
+    ///
+    /// A cancellation is charged unless it was throttled. An idempotent retry is charged as a read.
+    var charges: [CapacityCharge] {
+        switch self.response {
         case .success: break
         case .failure(let error)
         where error.kind == .transactionCancelled && self.throttles.isEmpty: break
@@ -551,10 +560,10 @@ struct TransactWriteCoordinator {
         }
         return self.parts.flatMap { part in
             part.positions.map { position in
-                Charge(
+                CapacityCharge(
                     self.repeated == nil ? .write : .read,
                     halfUnits: self.repeated?.readHalfUnits(of: position)
-                        ?? (self.answers[position] ?? ActionAnswer()).halfUnits,
+                        ?? (self.results[position] ?? TransactionActionResult()).halfUnits,
                     to: part.table,
                     in: part.partition,
                     at: self.keys[position]
@@ -563,10 +572,10 @@ struct TransactWriteCoordinator {
         }
     }
 
-    private func success() -> Answer {
+    private func successResponse() -> OperationOutcome {
         let response = TransactWriteItemsResponse(
             self.request,
-            self.answers.map { $0 ?? ActionAnswer() },
+            self.results.map { $0 ?? TransactionActionResult() },
             repeated: self.repeated
         )
         return .success(.transactWriteItems(response), nil)

@@ -3,23 +3,23 @@ import DynamoAPI
 import GlobalReplication
 import Primitives
 
-/// How often transactions came to what, by table, since the node started.
+/// Transaction outcomes per table since the node started.
 struct TransactionCounts {
     struct Table {
         let id: TableID
-        /// Writing transactions with an action on the table of which a client heard that they
-        /// happened.
+        /// The write transactions on the table that were reported to clients as committed.
         var committed: UInt64 = 0
-        /// Transactions, reading ones too, of which a client heard that they did not.
+        /// The read and write transactions that were reported to clients as cancelled.
         var cancelled: UInt64 = 0
-        /// Their actions, and single writes, that met an item which another transaction held.
+        /// The actions and single writes that found another transaction's intent.
         var conflicts: UInt64 = 0
-        /// Transactions that nobody seemed to coordinate any more, and whose first item is there.
+        /// The abandoned transactions that were resolved by a home partition in this table.
         var recovered: UInt64 = 0
     }
 
     private(set) var tables: [Table] = []
-    /// Those that were recovered last: each of their partitions asks.
+    /// Recently recovered transactions, so that each counts once although all its partitions query
+    /// it.
     private var recovered: Set<TransactionID> = []
     private static let recoveredMax = 16_384
 
@@ -29,20 +29,20 @@ struct TransactionCounts {
         change(&self.tables[known ?? self.tables.count - 1])
     }
 
-    mutating func forget(_ table: TableID) { self.tables.removeAll { $0.id == table } }
+    mutating func remove(_ table: TableID) { self.tables.removeAll { $0.id == table } }
 
-    /// Partitions asked what had been decided about these.
-    mutating func recovered(_ ids: [TransactionID], _ table: TableID) {
+    /// Counts the transactions whose outcome a partition queried during recovery.
+    mutating func countRecovered(_ ids: [TransactionID], in table: TableID) {
         if self.recovered.count > Self.recoveredMax { self.recovered = [] }
         for id in ids where self.recovered.insert(id).inserted {
             self.count(table) { $0.recovered += 1 }
         }
     }
 
-    /// Counts what a client is told of a transaction; `tables` are those of its parts.
-    mutating func count(_ answer: Answer, of tables: [String], isWrite: Bool, _ catalog: Catalog) {
+    /// Counts a transaction's outcome; `tables` lists the table of each action.
+    mutating func count(_ response: OperationOutcome, of tables: [String], isWrite: Bool, _ catalog: Catalog) {
         var reasons: [CancellationReason]?
-        switch answer {
+        switch response {
         case .success: guard isWrite else { return }
         case .failure(let error) where error.kind == .transactionCancelled: reasons = error.reasons
         default: return

@@ -5,51 +5,51 @@ import PartitionStore
 import Placement
 import Primitives
 
-/// What a transaction wants of which partition.
+/// A transaction's actions, grouped by partition.
 struct TransactionPlan {
     struct Part {
         var partition: PartitionID
         var table: TableID
-        /// Among the actions of the request.
+        /// The positions of the part's actions in the request.
         var positions: [Int]
     }
 
-    /// The first is the home of the transaction.
+    /// The parts; the first is the transaction's home partition.
     private(set) var parts: [Part] = []
-    /// Whichever regions have one of the tables have all that other regions have at all.
-    private(set) var isShared = true
-    /// By position.
+    /// Whether all global tables in the transaction have the same regions.
+    private(set) var hasSameRegions = true
+    /// The key of each action, by position in the request.
     private(set) var keys: [ItemKey] = []
     private var tables: [TableID] = []
-    private var faults: [(position: Int, fault: KeyFault)] = []
+    private var keyErrors: [(position: Int, fault: ActionKeyError)] = []
 
-    /// Nil when the region has no such table, as far as this copy of the catalog goes.
+    /// Plans a write transaction, or returns nil if a table is missing from the local catalog.
     init?(_ actions: [ActionPlan], _ catalog: Catalog) throws(ServiceError) {
         for action in actions {
             guard let table = catalog.servingTable(named: action.write.table) else { return nil }
-            guard action.write.terms.table.map({ $0 == table.id }) ?? true else {
+            guard action.write.options.table.map({ $0 == table.id }) ?? true else {
                 throw .requestedResourceNotFound
             }
-            do throws(KeyFault) {
+            do throws(ActionKeyError) {
                 self.add(try action.key(table.schema), of: table.id)
             } catch {
                 self.add(error)
             }
         }
-        try self.place(in: catalog)
+        try self.assignPartitions(in: catalog)
     }
 
-    /// Nil when the region has no such table, as far as this copy of the catalog goes.
+    /// Plans a read transaction, or returns nil if a table is missing from the local catalog.
     init?(_ gets: [TransactGet], _ catalog: Catalog) throws(ServiceError) {
         for get in gets {
             guard let table = catalog.servingTable(named: get.table) else { return nil }
             do throws(KeyError) {
                 self.add(try ItemKey(table.schema, keyAttributes: get.key), of: table.id)
             } catch {
-                self.add(KeyFault(error: .key(error)))
+                self.add(ActionKeyError(error: .invalidKey(error)))
             }
         }
-        try self.place(in: catalog)
+        try self.assignPartitions(in: catalog)
     }
 
     private mutating func add(_ key: ItemKey, of table: TableID) {
@@ -57,16 +57,16 @@ struct TransactionPlan {
         self.tables.append(table)
     }
 
-    private mutating func add(_ fault: KeyFault) {
-        self.faults.append((self.keys.count + self.faults.count, fault))
+    private mutating func add(_ fault: ActionKeyError) {
+        self.keyErrors.append((self.keys.count + self.keyErrors.count, fault))
     }
 
     /// Finds the partition of every key.
     ///
-    /// - Throws: when an item is there twice, or a key is none; such a fault hides what all other
-    ///   actions would have to say.
-    private mutating func place(in catalog: Catalog) throws(ServiceError) {
-        if let all = self.faults.first(where: \.fault.refusesAll) { throw all.fault.error }
+    /// - Throws: An error for a duplicate or invalid key, which hides the results of all other
+    ///   actions.
+    private mutating func assignPartitions(in catalog: Catalog) throws(ServiceError) {
+        if let all = self.keyErrors.first(where: \.fault.rejectsRequest) { throw all.fault.error }
         let order = self.keys.indices.sorted {
             self.tables[$0] == self.tables[$1]
                 ? self.keys[$0] < self.keys[$1] : self.tables[$0] < self.tables[$1]
@@ -75,10 +75,10 @@ struct TransactionPlan {
         where self.keys[left] == self.keys[right] && self.tables[left] == self.tables[right] {
             throw .validation("Transaction request cannot include multiple operations on one item")
         }
-        if let first = self.faults.first {
+        if let first = self.keyErrors.first {
             var reasons = [CancellationReason](
                 repeating: .none,
-                count: self.keys.count + self.faults.count
+                count: self.keys.count + self.keyErrors.count
             )
             reasons[first.position] = .init(.validationError, first.fault.error.message)
             throw .transactionCancelled(reasons)
@@ -88,22 +88,22 @@ struct TransactionPlan {
             guard let partition = catalog.map.partition(of: table, holding: key.bytes) else {
                 throw .requestedResourceNotFound
             }
-            if let place = self.parts.firstIndex(where: { $0.partition == partition.id }) {
-                self.parts[place].positions.append(position)
+            if let index = self.parts.firstIndex(where: { $0.partition == partition.id }) {
+                self.parts[index].positions.append(position)
             } else {
                 self.parts.append(
                     Part(partition: partition.id, table: table, positions: [position])
                 )
             }
         }
-        self.isShared = Self.isShared(self.tables, catalog)
-        // As partitions keep and answer them.
-        for place in self.parts.indices {
-            self.parts[place].positions.sort { self.keys[$0] < self.keys[$1] }
+        self.hasSameRegions = Self.hasSameRegions(self.tables, catalog)
+        // Partitions store intents and return results in key order.
+        for index in self.parts.indices {
+            self.parts[index].positions.sort { self.keys[$0] < self.keys[$1] }
         }
     }
 
-    private static func isShared(_ tables: [TableID], _ catalog: Catalog) -> Bool {
+    private static func hasSameRegions(_ tables: [TableID], _ catalog: Catalog) -> Bool {
         var regions: [RegionID]?
         for id in Set(tables) {
             let own = catalog.table(id)?.global?.replicas.map(\.region) ?? []

@@ -4,7 +4,7 @@ import GlobalReplication
 public import Primitives
 public import RaftGroups
 
-/// What one node knows of transactions, for operators.
+/// One node's transaction statistics, for operators.
 public struct TransactionReport: Sendable {
     public struct Table: Sendable {
         public var name: String
@@ -14,28 +14,28 @@ public struct TransactionReport: Sendable {
         public var recovered: UInt64
     }
 
-    /// Items that transactions hold in a partition led here, though nobody seems to coordinate them
-    /// any more: their home partition has not said yet what becomes of them.
-    public struct Held: Equatable, Sendable {
-        /// Groups as people call them.
+    /// Abandoned write intents in a locally led partition that await their home partition's
+    /// decision.
+    public struct StuckIntents: Equatable, Sendable {
+        /// The display name of the partition that holds the intents.
         public var partition: String
         public var waitsFor: String
         public var items: Int
-        /// How long the longest has waited, if the clock has not begun anew since.
+        /// The age of the oldest intent, or nil if the monotonic clock has restarted since.
         public var age: Nanoseconds?
     }
 
     public var tables: [Table]
-    public var held: [Held]
+    public var held: [StuckIntents]
     /// Other regions' transactions; no node sees all of one.
     public var arrivals: TransactionArrivals
-    /// Of transactions that are younger all items came in one by one, and none was forgotten here.
+    /// The time after which `arrivals` is complete, with nothing backfilled or evicted.
     public var completeSince: UInt64
 
     init(
         _ counts: TransactionCounts,
         _ arrivals: TransactionArrivals,
-        _ held: [Held],
+        _ held: [StuckIntents],
         _ catalog: Catalog
     ) {
         self.tables = counts.tables.compactMap { counts in
@@ -51,10 +51,10 @@ public struct TransactionReport: Sendable {
         }
         self.held = held
         self.arrivals = arrivals
-        // When a table's replica here last changed: what was there before came as one copy.
+        // Items written before the replica's last change may have arrived in a backfill.
         let joined = catalog.tables.compactMap { table in
-            table.isGlobal ? table.global?.stamp(of: .replica(catalog.region)).time : nil
+            table.isGlobal ? table.global?.timestamp(of: .replica(catalog.region)).time : nil
         }
-        self.completeSince = max(arrivals.forgottenUntil, joined.max() ?? 0)
+        self.completeSince = max(arrivals.evictedUntil, joined.max() ?? 0)
     }
 }

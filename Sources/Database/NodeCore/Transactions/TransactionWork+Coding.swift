@@ -18,16 +18,16 @@ extension TransactionWork {
         case .cancel(let id):
             writer.u8(3)
             id.encode(into: &writer)
-        case .settle(let ids):
+        case .resolve(let ids):
             writer.u8(4)
             writer.transactions(ids)
-        case .carryOut(let decided):
+        case .applyDecisions(let decided):
             writer.u8(10)
-            writer.decided(decided)
-        case .forget(let ids):
+            writer.decisions(decided)
+        case .deleteRecords(let ids):
             writer.u8(5)
             writer.transactions(ids)
-        case .look(let keys, let tellsItems):
+        case .read(let keys, let tellsItems):
             writer.u8(6)
             writer.bool(tellsItems)
             writer.blocks(keys)
@@ -39,7 +39,7 @@ extension TransactionWork {
             writer.u8(9)
             use.encode(into: &writer)
             id.encode(into: &writer)
-        case .noteToken(let use, let id):
+        case .recordToken(let use, let id):
             writer.u8(8)
             use.encode(into: &writer)
             id.encode(into: &writer)
@@ -54,21 +54,21 @@ extension TransactionWork {
             let decidedAt = kind == 11 ? try reader.time() : nil
             let id = try TransactionID(from: &reader)
             let writes = try reader.bool() ? try reader.u8() : nil
-            let note = try reader.bool() ? try CommitNote(decoding: &reader) : nil
+            let note = try reader.bool() ? try CommitDetails(decoding: &reader) : nil
             self = .commit(id, writes: writes, note, decidedAt: decidedAt)
         case 3: self = .cancel(try TransactionID(from: &reader))
-        case 4: self = .settle(try reader.transactions())
-        case 5: self = .forget(try reader.transactions())
+        case 4: self = .resolve(try reader.transactions())
+        case 5: self = .deleteRecords(try reader.transactions())
         case 6:
             let tellsItems = try reader.bool()
-            self = .look(keys: try reader.blocks(), tellsItems: tellsItems)
+            self = .read(keys: try reader.blocks(), tellsItems: tellsItems)
         case 7:
             self = .claimToken(try TokenUse(decoding: &reader), try TransactionID(from: &reader))
         case 8:
-            self = .noteToken(try TokenUse(decoding: &reader), try TransactionID(from: &reader))
+            self = .recordToken(try TokenUse(decoding: &reader), try TransactionID(from: &reader))
         case 9:
             self = .releaseToken(try TokenUse(decoding: &reader), try TransactionID(from: &reader))
-        case 10: self = .carryOut(try reader.decided())
+        case 10: self = .applyDecisions(try reader.decisions())
         default: throw DecodingError(offset: reader.offset - 1)
         }
     }
@@ -79,7 +79,7 @@ extension PrepareWork {
         self.transaction.encode(into: &writer)
         writer.partition(self.home)
         writer.optional(self.token) { $1.encode(into: &$0) }
-        writer.bool(self.isWhole)
+        writer.bool(self.isOnePhase)
         writer.varint(self.table.number)
         writer.varint(UInt64(self.actions.count))
         for action in self.actions { action.write.encode(into: &writer) }
@@ -90,7 +90,7 @@ extension PrepareWork {
         self.transaction = try TransactionTag(from: &reader)
         self.home = try reader.partition()
         self.token = try reader.bool() ? try TokenUse(decoding: &reader) : nil
-        self.isWhole = try reader.bool()
+        self.isOnePhase = try reader.bool()
         self.table = TableID(try reader.varint())
         self.actions = []
         for _ in 0..<(try reader.count()) {
@@ -104,7 +104,7 @@ extension PrepareWork {
     }
 }
 
-extension CommitNote {
+extension CommitDetails {
     fileprivate func encode(into writer: inout ByteWriter) {
         writer.varint(UInt64(self.others.count))
         for partition in self.others { writer.partition(partition) }
@@ -134,49 +134,49 @@ extension TokenUse {
     }
 }
 
-// MARK: Answers
+// MARK: Results
 
 extension TransactionResult {
     func encode(into writer: inout ByteWriter) {
         switch self {
-        case .prepared(let answers):
+        case .prepared(let results):
             writer.u8(1)
-            writer.varint(UInt64(answers.count))
-            for answer in answers { answer.encode(into: &writer) }
-        case .refused(let answers):
+            writer.varint(UInt64(results.count))
+            for result in results { result.encode(into: &writer) }
+        case .rejected(let results):
             writer.u8(2)
-            writer.varint(UInt64(answers.count))
-            for answer in answers { answer.encode(into: &writer) }
+            writer.varint(UInt64(results.count))
+            for result in results { result.encode(into: &writer) }
         case .tooLarge: writer.u8(3)
         case .tokenUsed(let record, let isRunning):
             writer.u8(4)
             writer.block(record.encoded())
             writer.bool(isRunning)
-        case .committed(let stamps, let decidedAt):
+        case .committed(let timestamps, let decidedAt):
             writer.kind(5, or: 12, at: decidedAt)
-            writer.varint(UInt64(stamps.count))
-            for stamp in stamps { writer.optional(stamp) { $1.encode(into: &$0) } }
+            writer.varint(UInt64(timestamps.count))
+            for timestamp in timestamps { writer.optional(timestamp) { $1.encode(into: &$0) } }
         case .cancelled: writer.u8(6)
-        case .sights(let sights):
+        case .observations(let observations):
             writer.u8(7)
-            writer.varint(UInt64(sights.count))
-            for sight in sights { writer.optional(sight) { $1.encode(into: &$0) } }
+            writer.varint(UInt64(observations.count))
+            for observation in observations { writer.optional(observation) { $1.encode(into: &$0) } }
         case .token(let fingerprint):
             writer.u8(8)
             writer.u64(fingerprint)
         case .oversized: writer.u8(9)
         case .done: writer.u8(10)
-        case .settled(let decided):
+        case .resolved(let decided):
             writer.u8(11)
-            writer.decided(decided)
+            writer.decisions(decided)
         }
     }
 
     init(decoding reader: inout ByteReader) throws(DecodingError) {
         let kind = try reader.u8()
         switch kind {
-        case 1: self = .prepared(try reader.answers())
-        case 2: self = .refused(try reader.answers())
+        case 1: self = .prepared(try reader.actionResults())
+        case 2: self = .rejected(try reader.actionResults())
         case 3: self = .tooLarge
         case 4:
             let start = reader.offset
@@ -186,34 +186,34 @@ extension TransactionResult {
             self = .tokenUsed(record, isRunning: try reader.bool())
         case 5, 12:
             let decidedAt = kind == 12 ? try reader.time() : nil
-            var stamps: [Stamp?] = []
+            var timestamps: [HybridTimestamp?] = []
             for _ in 0..<(try reader.count()) {
-                stamps.append(try reader.bool() ? try Stamp(from: &reader) : nil)
+                timestamps.append(try reader.bool() ? try HybridTimestamp(from: &reader) : nil)
             }
-            self = .committed(stamps, at: decidedAt)
+            self = .committed(timestamps, at: decidedAt)
         case 6: self = .cancelled
         case 7:
-            var sights: [ItemSight?] = []
+            var observations: [TransactionalItemRead?] = []
             for _ in 0..<(try reader.count()) {
-                sights.append(try reader.bool() ? try ItemSight(decoding: &reader) : nil)
+                observations.append(try reader.bool() ? try TransactionalItemRead(decoding: &reader) : nil)
             }
-            self = .sights(sights)
+            self = .observations(observations)
         case 8: self = .token(fingerprint: try reader.u64())
         case 9: self = .oversized
         case 10: self = .done
-        case 11: self = .settled(try reader.decided())
+        case 11: self = .resolved(try reader.decisions())
         default: throw DecodingError(offset: reader.offset - 1)
         }
     }
 }
 
-extension ItemSight {
+extension TransactionalItemRead {
     fileprivate func encode(into writer: inout ByteWriter) {
         writer.optional(self.image) { $0.block($1) }
         switch self.version {
-        case .stamped(let stamp):
+        case .timestamped(let timestamp):
             writer.u8(1)
-            stamp.encode(into: &writer)
+            timestamp.encode(into: &writer)
         case .absent(let lastRemoval):
             writer.u8(2)
             writer.varint(lastRemoval)
@@ -223,26 +223,26 @@ extension ItemSight {
     fileprivate init(decoding reader: inout ByteReader) throws(DecodingError) {
         let image = try reader.optionalBlock()
         switch try reader.u8() {
-        case 1: self.init(image: image, version: .stamped(try Stamp(from: &reader)))
+        case 1: self.init(image: image, version: .timestamped(try HybridTimestamp(from: &reader)))
         case 2: self.init(image: image, version: .absent(lastRemoval: try reader.varint()))
         default: throw DecodingError(offset: reader.offset - 1)
         }
     }
 }
 
-extension ActionAnswer {
+extension TransactionActionResult {
     fileprivate func encode(into writer: inout ByteWriter) {
         writer.string(self.reason.code.rawValue)
         writer.optional(self.reason.message) { $0.string($1) }
         writer.optional(self.reason.item) { $0.block($1.bytes) }
-        writer.bool(self.refusesAll)
+        writer.bool(self.rejectsRequest)
         writer.optional(self.holder) { $1.encode(into: &$0) }
         self.cost.encode(into: &writer)
         writer.optional(self.collectionKey) { $0.block($1.bytes) }
         writer.varint(UInt64(self.readUnits))
         writer.bool(self.isChange)
         writer.optional(self.note) { $1.encode(into: &$0) }
-        writer.optional(self.reason.note) { $1.encode(into: &$0) }
+        writer.optional(self.reason.version) { $1.encode(into: &$0) }
     }
 
     fileprivate init(decoding reader: inout ByteReader) throws(DecodingError) {
@@ -252,32 +252,32 @@ extension ActionAnswer {
         }
         self.reason = CancellationReason(code, try reader.bool() ? try reader.string() : nil)
         self.reason.item = try reader.optionalItem()
-        self.refusesAll = try reader.bool()
+        self.rejectsRequest = try reader.bool()
         if try reader.bool() { self.holder = try TransactionID(from: &reader) }
         self.cost = try WriteCost(decoding: &reader)
         self.collectionKey = try reader.optionalItem()
         self.readUnits = try reader.units()
         self.isChange = try reader.bool()
-        self.note = try reader.bool() ? try VersionNote(decoding: &reader) : nil
-        self.reason.note = try reader.bool() ? try VersionNote(decoding: &reader) : nil
+        self.note = try reader.bool() ? try ItemVersionInfo(decoding: &reader) : nil
+        self.reason.version = try reader.bool() ? try ItemVersionInfo(decoding: &reader) : nil
     }
 }
 
-extension VersionNote {
+extension ItemVersionInfo {
     fileprivate func encode(into writer: inout ByteWriter) {
-        for stamp in [self.stamp, self.previousStamp] {
-            writer.optional(stamp) { $1.encode(into: &$0) }
+        for timestamp in [self.timestamp, self.previousTimestamp] {
+            writer.optional(timestamp) { $1.encode(into: &$0) }
         }
         for write in [self.write, self.previousWrite] { writer.optional(write) { $0.block($1) } }
     }
 
     fileprivate convenience init(decoding reader: inout ByteReader) throws(DecodingError) {
-        let stamp = try reader.bool() ? try Stamp(from: &reader) : nil
-        let previousStamp = try reader.bool() ? try Stamp(from: &reader) : nil
+        let timestamp = try reader.bool() ? try HybridTimestamp(from: &reader) : nil
+        let previousTimestamp = try reader.bool() ? try HybridTimestamp(from: &reader) : nil
         self.init(
-            stamp: stamp,
+            timestamp: timestamp,
             write: try reader.optionalBlock(),
-            previousStamp: previousStamp,
+            previousTimestamp: previousTimestamp,
             previousWrite: try reader.optionalBlock()
         )
     }
@@ -289,13 +289,13 @@ extension ByteWriter {
         for id in ids { id.encode(into: &self) }
     }
 
-    /// A kind; or the one that, since format 14, also tells when a transaction was committed.
+    /// Writes the `plain` tag, or the `dated` tag followed by a commit time (format 14 and later).
     fileprivate mutating func kind(_ plain: UInt8, or dated: UInt8, at time: WallTime?) {
         self.u8(time == nil ? plain : dated)
         if let time { self.u64(time.nanoseconds) }
     }
 
-    fileprivate mutating func decided(_ transactions: [DecidedTransaction]) {
+    fileprivate mutating func decisions(_ transactions: [DecidedTransaction]) {
         self.varint(UInt64(transactions.count))
         for transaction in transactions {
             transaction.id.encode(into: &self)
@@ -313,7 +313,7 @@ extension ByteReader {
         return ids
     }
 
-    fileprivate mutating func decided() throws(DecodingError) -> [DecidedTransaction] {
+    fileprivate mutating func decisions() throws(DecodingError) -> [DecidedTransaction] {
         var transactions: [DecidedTransaction] = []
         for _ in 0..<(try self.count()) {
             let id = try TransactionID(from: &self)
@@ -326,9 +326,9 @@ extension ByteReader {
         return transactions
     }
 
-    fileprivate mutating func answers() throws(DecodingError) -> [ActionAnswer] {
-        var answers: [ActionAnswer] = []
-        for _ in 0..<(try self.count()) { answers.append(try ActionAnswer(decoding: &self)) }
-        return answers
+    fileprivate mutating func actionResults() throws(DecodingError) -> [TransactionActionResult] {
+        var results: [TransactionActionResult] = []
+        for _ in 0..<(try self.count()) { results.append(try TransactionActionResult(decoding: &self)) }
+        return results
     }
 }

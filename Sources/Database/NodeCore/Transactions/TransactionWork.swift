@@ -4,33 +4,34 @@ public import GlobalReplication
 public import PartitionStore
 public import Primitives
 
-/// What a transaction asks of one partition.
+/// A step of a transaction that one partition executes.
 public enum TransactionWork: Equatable, Sendable {
-    /// Judge the actions, then mark their keys, or carry all of it out where this is the whole.
+    /// Evaluate the actions and place write intents, or commit at once in a one-phase transaction.
     case prepare(PrepareWork)
-    /// Carry out what it has marked. With a note, for the home partition, it is the decision.
-    /// `writes` are the items that the transaction changed, where that is known by now; archives
-    /// go by when it was decided.
-    case commit(TransactionID, writes: UInt8?, CommitNote?, decidedAt: WallTime? = nil)
-    /// Lift the marks: one of the partitions refused.
+    /// Commit the transaction's intents.
+    ///
+    /// With a note, which only the home partition receives, this is the commit decision. `writes`
+    /// is the number of changed items, if known. Archives use `decidedAt` as the restore time.
+    case commit(TransactionID, writes: UInt8?, CommitDetails?, decidedAt: WallTime? = nil)
+    /// Roll back the intents, because a partition rejected the transaction.
     case cancel(TransactionID)
-    /// Somebody has old marks: what was decided? Where nothing was, it is cancelled now.
-    case settle([TransactionID])
-    /// Do what other partitions decided, if it is not done.
-    case carryOut([DecidedTransaction])
-    /// Forget committed transactions that no partition has marks of any more.
-    case forget([TransactionID])
-    /// Read items; the second time only their versions.
-    case look(keys: [[UInt8]], tellsItems: Bool)
-    /// Was the token used with other parameters, or is it about to be? If not, it is taken.
+    /// Return the outcomes of these transactions, cancelling any that are undecided.
+    case resolve([TransactionID])
+    /// Commit or roll back the remaining intents of decided transactions.
+    case applyDecisions([DecidedTransaction])
+    /// Delete the records of committed transactions that have no intents left.
+    case deleteRecords([TransactionID])
+    /// Read items, or only their versions on the second read.
+    case read(keys: [[UInt8]], tellsItems: Bool)
+    /// Claim an idempotency token, unless a request with other parameters has used or claimed it.
     case claimToken(TokenUse, TransactionID)
-    /// The transaction did not happen.
+    /// Release the token of a transaction that did not commit.
     case releaseToken(TokenUse, TransactionID)
-    /// A copy for ``claimToken(_:_:)``.
-    case noteToken(TokenUse, TransactionID)
+    /// Record a committed transaction's token for later ``claimToken(_:_:)`` requests.
+    case recordToken(TokenUse, TransactionID)
 }
 
-/// What the home partition has on record of a transaction.
+/// A transaction's outcome as recorded by its home partition.
 public struct DecidedTransaction: Equatable, Sendable {
     public var id: TransactionID
     public var isCommitted: Bool
@@ -52,17 +53,17 @@ public struct PrepareWork: Equatable, Sendable {
     public var transaction: TransactionTag
     public var home: PartitionID
     public var token: TokenUse?
-    public var isWhole: Bool
+    public var isOnePhase: Bool
     public var table: TableID
     public var actions: [ActionPlan]
-    /// Tell what each action takes in indexes; leaders of format 13 do in any case.
+    /// Whether to return each action's index costs; leaders of format 13 always do.
     public var isCounted: Bool
 
     public init(
         _ transaction: TransactionTag,
         home: PartitionID,
         token: TokenUse?,
-        isWhole: Bool,
+        isOnePhase: Bool,
         table: TableID,
         actions: [ActionPlan],
         isCounted: Bool
@@ -70,52 +71,52 @@ public struct PrepareWork: Equatable, Sendable {
         self.transaction = transaction
         self.home = home
         self.token = token
-        self.isWhole = isWhole
+        self.isOnePhase = isOnePhase
         self.table = table
         self.actions = actions
         self.isCounted = isCounted
     }
 }
 
-/// What a partition answers to ``TransactionWork``.
+/// A partition's response to ``TransactionWork``.
 public enum TransactionResult: Equatable, Sendable {
-    /// All is marked, or carried out.
-    case prepared([ActionAnswer])
-    /// Something stands against it; nothing is marked.
-    case refused([ActionAnswer])
+    /// All intents are placed, or a one-phase transaction has committed.
+    case prepared([TransactionActionResult])
+    /// An action failed, and no intents were placed.
+    case rejected([TransactionActionResult])
     case tooLarge
     case tokenUsed(TokenRecord, isRunning: Bool)
-    /// With the stamps that the writes were given; the home partition tells when it decided.
-    case committed([Stamp?], at: WallTime? = nil)
-    /// It is decided that the transaction does not happen; or its marks are lifted.
+    /// The timestamps of the committed writes and, from the home partition, the decision time.
+    case committed([HybridTimestamp?], at: WallTime? = nil)
+    /// The transaction was cancelled, or its intents were rolled back.
     case cancelled
-    /// What was asked for is so now, whoever did it.
+    /// The work is done, possibly by an earlier request.
     case done
-    case settled([DecidedTransaction])
-    /// Nil for items that another transaction is about to change.
-    case sights([ItemSight?])
-    /// The items are more than an answer may hold.
+    case resolved([DecidedTransaction])
+    /// The items read, with nil for those that another transaction is about to change.
+    case observations([TransactionalItemRead?])
+    /// The items exceed the response size limit.
     case oversized
-    /// Of the request that has the token, which may be the one that asks.
+    /// The fingerprint of the request that owns the token, which may be the requester.
     case token(fingerprint: UInt64)
 }
 
-/// What a partition says of one action.
-public struct ActionAnswer: Equatable, Sendable {
+/// A partition's result for one action of a transaction.
+public struct TransactionActionResult: Equatable, Sendable {
     public var reason = CancellationReason.none
-    /// The reason refuses the request as a whole: it is no cancellation.
-    public var refusesAll = false
+    /// Whether the request fails validation instead of being cancelled.
+    public var rejectsRequest = false
     /// The transaction that holds the item.
     public var holder: TransactionID?
     public var cost = WriteCost(units: 0)
-    /// The partition key, where ``cost`` tells the size of its item collection.
+    /// The partition key, if ``cost`` includes the size of its item collection.
     public var collectionKey: Item?
-    /// What reading the item takes.
+    /// The cost of reading the item, which an idempotent retry is charged.
     public var readUnits = 0
-    /// Something will change that other regions hear of.
+    /// Whether the action makes a change that is replicated to other regions.
     public var isChange = false
-    /// What was there, and the stamp of what is, when the request asked.
-    public var note: VersionNote?
+    /// The item's old and new versions, for clients that requested them.
+    public var note: ItemVersionInfo?
 
     public init() {}
 

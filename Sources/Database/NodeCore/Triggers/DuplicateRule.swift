@@ -40,7 +40,7 @@ public struct DuplicateRule: Sendable {
             let first = batch.first(where: { self.filter.key?.matches($0.key) ?? true }),
             let number = self.counter.match(isAvailable: isAvailable)
         else { return false }
-        self.counter.settle(isHit: true)
+        self.counter.endReservation(isHit: true)
         if self.hits.count == Self.hitsMax { self.hits.removeFirst() }
         self.hits.append(Hit(number: number, table: table, key: first.key, records: batch.count))
         return true

@@ -1,7 +1,7 @@
 import DynamoAPI
 public import Primitives
 
-/// The latest calls of this node's triggers, for people who follow them.
+/// The most recent trigger invocations on this node, for operators.
 public struct TriggerJournal: Sendable {
     public struct Entry: Sendable {
         public var trigger: ResourceID
@@ -10,7 +10,7 @@ public struct TriggerJournal: Sendable {
         public var began: Instant
         public var ended: Instant
         public var changes: Int
-        /// Nil when the function took the changes.
+        /// The error, or nil if the function processed the changes.
         public var error: String?
     }
 

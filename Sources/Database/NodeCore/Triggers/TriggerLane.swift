@@ -2,10 +2,10 @@ import DataModel
 public import DynamoAPI
 public import Primitives
 
-/// Changes of some of a shard's keys on their way to a trigger's function, in their order.
+/// An ordered queue that delivers the changes of some of a shard's keys to a trigger's function.
 ///
-/// One batch is with the function at a time. One that fails is tried again, or cut in two, until it
-/// goes through or is given up: so long everything behind it waits.
+/// One batch is in flight at a time. A failed batch is retried or bisected until it succeeds or is
+/// discarded, and blocks all later changes until then.
 public struct TriggerLane: Sendable {
     public struct Batch: Sendable {
         public enum State: Equatable, Sendable {
@@ -16,47 +16,47 @@ public struct TriggerLane: Sendable {
         public var changes: [StreamedChange]
         public var window: TriggerWindow?
         var state: State
-        /// Since when it has waited here, at least.
+        /// A time since which the batch has certainly been waiting.
         var since: Instant
-        /// Calls that failed, but for those after which it was cut.
+        /// The number of failed calls, excluding those that caused a bisection.
         var failures = 0
         public var calls = 0
         /// A ``DuplicateRule`` has already repeated it.
         var isDuplicate = false
 
-        /// How many changes the function has taken by an answer, from the first one on.
-        func taken(by answer: FunctionAnswer, _ settings: TriggerSettings) -> Int {
-            guard case .done(let failures, _) = answer else { return 0 }
+        /// Returns the number of leading changes that a response confirms as processed.
+        func processedCount(in response: FunctionResponse, _ settings: TriggerSettings) -> Int {
+            guard case .done(let failures, _) = response else { return 0 }
             guard settings.reportsFailures, !failures.isEmpty else { return self.changes.count }
-            // From the lowest one on all is repeated; what no change has fails them all.
-            let places = failures.map { name in
+            // Retry from the first failed change; an unknown sequence number fails the whole batch.
+            let positions = failures.map { name in
                 self.changes.firstIndex { $0.sequence == name } ?? 0
             }
-            return places.min() ?? 0
+            return positions.min() ?? 0
         }
     }
 
-    /// Read, and in no batch yet.
+    /// The changes that were read but are not in a batch yet.
     private(set) var waiting: [StreamedChange] = []
     private var waitingSince = Instant.zero
-    /// The first one is tried; the others are what was cut off from it.
+    /// The current batch, followed by the halves split off by bisection.
     private(set) var batches: [Batch] = []
 
     public var isEmpty: Bool { self.waiting.isEmpty && self.batches.isEmpty }
     var callingSince: Instant? {
         if case .called(_, let since)? = self.batches.first?.state { since } else { nil }
     }
-    /// The number of the call that is under way.
+    /// The ID of the call in flight.
     var call: UInt64? {
         if case .called(let call, _)? = self.batches.first?.state { call } else { nil }
     }
 
-    /// The oldest change that is not done with.
+    /// The oldest unfinished change.
     var first: StreamedChange? {
         self.batches.lazy.compactMap(\.changes.first).first ?? self.waiting.first
     }
 
-    /// Since when that has waited here, at least.
+    /// A time since which the oldest unfinished change has certainly been waiting.
     var firstSince: Instant? {
         self.batches.first { !$0.changes.isEmpty }?.since
             ?? (self.waiting.isEmpty ? nil : self.waitingSince)
@@ -71,9 +71,10 @@ public struct TriggerLane: Sendable {
 
     // MARK: Batches
 
-    /// Makes a batch of what waits, if it is full or has waited for long enough; `window` is the
-    /// one that the function carries a state through.
-    public mutating func fill(
+    /// Forms a batch once it is full or the batching window has elapsed.
+    ///
+    /// `window` is the open tumbling window, if any.
+    public mutating func makeBatch(
         _ settings: TriggerSettings,
         _ window: TriggerWindow?,
         bytesMax: Int = 6 << 20,
@@ -97,10 +98,10 @@ public struct TriggerLane: Sendable {
             else { break }
             count += 1
         }
-        // What comes behind it is in another batch anyway.
+        // A batch that cannot include the next change is full.
         let isFull = count == settings.batchSize || count < self.waiting.count
-        let patience = Nanoseconds.seconds(UInt64(settings.batchWindow))
-        guard isFull || now.since(self.waitingSince) >= patience else { return }
+        let timeout = Nanoseconds.seconds(UInt64(settings.batchWindow))
+        guard isFull || now.since(self.waitingSince) >= timeout else { return }
         let start = seconds == 0 ? 0 : first.second / seconds * seconds
         self.batches = [
             Batch(
@@ -121,32 +122,32 @@ public struct TriggerLane: Sendable {
     }
 
     /// The batch that is to be tried now.
-    public func due(now: Instant) -> Batch? {
+    public func dueBatch(now: Instant) -> Batch? {
         guard let batch = self.batches.first, case .due(let at) = batch.state, at <= now else {
             return nil
         }
         return batch
     }
 
-    public mutating func called(_ call: UInt64, now: Instant) {
+    public mutating func markInvoked(_ call: UInt64, now: Instant) {
         self.batches[0].state = .called(call, since: now)
         self.batches[0].calls += 1
     }
 
-    /// The call that is under way was never made.
-    mutating func withdraw() {
+    /// Reverts a call that was never made.
+    mutating func cancelCall() {
         self.batches[0].state = .due(at: .zero)
         self.batches[0].calls -= 1
     }
 
     /// Makes the batch due again, although the function has processed it.
     mutating func duplicate() {
-        self.withdraw()
+        self.cancelCall()
         self.batches[0].isDuplicate = true
     }
 
-    /// Takes out the changes at the front of the next batch that are too old.
-    public mutating func takeOverdue(_ settings: TriggerSettings, wall: WallTime) -> Batch? {
+    /// Removes and returns the next batch's leading changes that exceed the maximum record age.
+    public mutating func removeExpired(_ settings: TriggerSettings, wall: WallTime) -> Batch? {
         guard settings.ageMax >= 0, var batch = self.batches.first else { return nil }
         let age = UInt64(settings.ageMax) * 1_000_000_000
         let count = batch.changes.prefix { $0.at.nanoseconds + age < wall.nanoseconds }.count
@@ -156,39 +157,37 @@ public struct TriggerLane: Sendable {
         return batch
     }
 
-    /// Takes out the next batch, which is not with the function, if it has failed.
-    mutating func takeFailed() -> Batch? {
+    /// Removes and returns the next batch if it has failed; it must not be in flight.
+    mutating func removeFailed() -> Batch? {
         self.batches.first?.failures ?? 0 > 0 ? self.batches.removeFirst() : nil
     }
 
-    // MARK: Answers
+    // MARK: Responses
 
-    /// Takes in how the call went.
-    ///
-    /// - Returns: a batch that is given up.
-    public mutating func take(
-        _ answer: FunctionAnswer,
+    /// Handles the result of the call in flight, and returns its batch if that is discarded.
+    public mutating func handleResponse(
+        _ response: FunctionResponse,
         _ settings: TriggerSettings,
         now: Instant
     ) -> Batch? {
-        if case .rejected = answer { return self.rejected(now: now) }
-        let done = self.batches[0].taken(by: answer, settings)
-        // One without changes only tells that a window is over.
-        if case .done = answer, done == self.batches[0].changes.count {
+        if case .rejected = response { return self.handleRejection(now: now) }
+        let done = self.batches[0].processedCount(in: response, settings)
+        // An empty batch only signals the end of a tumbling window.
+        if case .done = response, done == self.batches[0].changes.count {
             self.batches.removeFirst()
             return nil
         }
-        guard done > 0 else { return self.failed(settings, now: now) }
+        guard done > 0 else { return self.handleFailure(settings, now: now) }
         self.drop(done)
         self.batches[0].failures = 0
-        self.batches[0].state = .due(at: now + TriggerLimits.retry(after: 1))
+        self.batches[0].state = .due(at: now + TriggerLimits.retryDelay(after: 1))
         return nil
     }
 
-    private mutating func failed(_ settings: TriggerSettings, now: Instant) -> Batch? {
+    private mutating func handleFailure(_ settings: TriggerSettings, now: Instant) -> Batch? {
         var batch = self.batches[0]
         let count = batch.changes.count
-        batch.state = .due(at: now + TriggerLimits.retry(after: batch.calls))
+        batch.state = .due(at: now + TriggerLimits.retryDelay(after: batch.calls))
         if settings.bisects, count > 1 {
             var second = batch
             batch.changes.removeLast(count - count / 2)
@@ -204,7 +203,7 @@ public struct TriggerLane: Sendable {
     }
 
     /// Splits a rejected batch in two, or removes and returns it if it has a single change.
-    private mutating func rejected(now: Instant) -> Batch? {
+    private mutating func handleRejection(now: Instant) -> Batch? {
         var first = self.batches[0]
         let count = first.changes.count
         guard count > 1 else { return self.batches.removeFirst() }
@@ -226,7 +225,7 @@ extension StreamedChange {
     fileprivate var second: UInt64 { self.at.nanoseconds / 1_000_000_000 }
 }
 
-/// How much triggers hold and ask for at once.
+/// The buffer and concurrency limits of triggers.
 enum TriggerLimits {
     /// Lambda's bound for the event of one call.
     static let eventBytesMax = 6 << 20
@@ -234,29 +233,29 @@ enum TriggerLimits {
     static let exportBytesMax = 4 << 20
     /// Changes that are read ahead for one trigger and partition.
     static let readBytesMax = 6 << 20
-    /// What is read at once.
+    /// The number of pages that a reader reads in one step.
     static let pagesMax = 4
     static let pageRecords = 1_000
     static let pageBytes = 1 << 20
-    /// What a function may carry through a window.
+    /// The maximum size of a tumbling window's state.
     static let stateBytesMax = 1 << 20
-    /// Calls of one node that are under way.
+    /// The maximum number of invocations in flight per node.
     static let callsMax = 256
-    /// Beside them, of one trigger and partition, those that tell of what was given up.
+    /// The maximum number of failure reports in flight per trigger and partition.
     static let reportsMax = 16
-    /// And of all together.
+    /// The maximum number of failure reports in flight per node.
     static let allReportsMax = 512
-    /// So often at most a trigger's place is put on record.
+    /// The minimum interval between a trigger's checkpoints.
     static let recordInterval: Nanoseconds = .milliseconds(100)
 
-    /// About what a change takes in an event.
+    /// Estimates the size of a change in an event.
     static func size(of change: StreamedChange) -> Int {
         400 + 2 * change.key.bytes.count
             + 2 * ((change.current?.bytes.count ?? 0) + (change.former?.bytes.count ?? 0))
     }
 
-    /// How long a batch waits after so many calls that failed: from a tenth of a second to five.
-    static func retry(after failures: Int) -> Nanoseconds {
+    /// Returns the exponential backoff after failed calls, from 100 ms to 5 s.
+    static func retryDelay(after failures: Int) -> Nanoseconds {
         min(.seconds(5), .milliseconds(100) << UInt64(min(10, max(0, failures - 1))))
     }
 }

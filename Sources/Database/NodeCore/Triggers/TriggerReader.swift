@@ -7,49 +7,48 @@ public import Primitives
 import Raft
 import RaftGroups
 
-/// A trigger in one partition, at the partition's leader: reads its part of the stream, shard after
-/// shard, and hands the changes to the function.
+/// Reads one partition's shards in order on its leader, and delivers the changes to a trigger.
 ///
-/// Of several lanes each has some of the keys. What is on record of the reader is the place before
-/// which all is done with; the next leader goes on from there, so that changes may be told twice,
-/// and are never left out.
+/// Keys are hashed to lanes. The checkpoint is the position before which all changes are finished.
+/// The next leader resumes there, so delivery is at least once.
 public struct TriggerReader: Sendable {
     public let partition: PartitionID
-    /// As clients last changed it; another number of lanes counts once these are empty.
+    /// The trigger's current settings; a new lane count takes effect once the lanes are empty.
     public internal(set) var trigger: Trigger
     private(set) var lanes: [TriggerLane]
-    /// All changes before this one are in the lanes, or done with.
+    /// The position before which all changes are queued or finished.
     private(set) var read: StreamPosition
-    /// The same, but for entries of the log that tell of no change: what a reader puts on record is
-    /// one of them, and must not give it more to record.
+    /// Like `read`, but advanced only by changes, so that a checkpoint entry does not cause
+    /// another.
     private var seen: StreamPosition
-    /// A new reader passes over what is older than its trigger, up to this entry of the log: later
-    /// ones came after it, whatever the clocks say.
-    private var passesOverUntil: UInt64?
-    /// The one that is being read.
+    /// The last log entry in which a new reader skips changes older than its trigger.
+    ///
+    /// Later entries follow the trigger's creation regardless of their timestamps.
+    private var skipsUntil: UInt64?
+    /// The shard being read.
     private(set) var shard: StreamShard?
-    /// Of the table: by their keys changes belong to one of the shard's strands.
+    /// The table's key schema, used to assign changes to the shard's strands.
     private var schema: KeySchema?
-    /// It is no longer kept: what fails of it is not tried again.
+    /// Whether the shard was trimmed, so that its failed batches are no longer retried.
     private var isShardGone = false
     private var window: TriggerWindow?
     private var recorded: (position: StreamPosition, state: [UInt8], at: Instant)
-    public internal(set) var account = TriggerAccount()
+    public internal(set) var counters = TriggerCounters()
 
-    /// Begins where the trigger's reader under the last leader was, or at a new trigger's start.
+    /// Creates a reader at the previous leader's checkpoint, or at a new trigger's start.
     public init(
         _ trigger: Trigger,
         _ partition: PartitionID,
-        at place: StreamPosition,
+        at start: StreamPosition,
         state: [UInt8] = []
     ) {
         self.partition = partition
         self.trigger = trigger
         self.lanes = Self.lanes(trigger)
-        self.read = place
-        self.seen = place
-        (self.account, self.window) = Self.carried(state)
-        self.recorded = (place, state, .zero)
+        self.read = start
+        self.seen = start
+        (self.counters, self.window) = Self.checkpointState(state)
+        self.recorded = (start, state, .zero)
     }
 
     private static func lanes(_ trigger: Trigger) -> [TriggerLane] {
@@ -60,7 +59,7 @@ public struct TriggerReader: Sendable {
         self.trigger.number == other.trigger.number && self.partition == other.partition
     }
 
-    /// The numbers of the calls that are under way.
+    /// The IDs of the calls in flight.
     var calls: [UInt64] { self.lanes.compactMap(\.call) }
 
     // MARK: Reading
@@ -75,7 +74,7 @@ public struct TriggerReader: Sendable {
         return bytes < TriggerLimits.readBytesMax
     }
 
-    /// Reads what has come in, a few pages at most.
+    /// Reads up to a few pages of new changes into the lanes.
     mutating func read(
         _ group: PartitionReplica,
         _ table: TableRecord,
@@ -89,8 +88,8 @@ public struct TriggerReader: Sendable {
         }
         if self.schema == nil { self.schema = table.schema }
         self.isShardGone = self.shard?.start ?? .max < group.shards.first?.start ?? .max
-        let stream = table.everyStream.first { $0.enabledAt == self.trigger.stream }
-        // The log may hold more than the stream is to show.
+        let stream = table.allStreams.first { $0.enabledAt == self.trigger.stream }
+        // The log may hold more images than the stream's view type exposes.
         let shown =
             self.trigger.export != nil ? [.old, .new] : stream.map { StreamImages($0.view) } ?? []
         for _ in 0..<TriggerLimits.pagesMax where self.hasRoom {
@@ -106,27 +105,27 @@ public struct TriggerReader: Sendable {
                 ? nil : table.summary(ofStream: self.trigger.stream, in: region).arn
             for record in page.records {
                 self.seen = record.position.next
-                guard self.wants(record) else { continue }
+                guard self.shouldDeliver(record) else { continue }
                 let images = shard.images.intersection(shown)
                 let change = StreamedChange(record, shard, images, table.schema, in: region)
                 if let filteredARN, !self.passesFilters(change, of: filteredARN) {
-                    self.account.skipped += 1
+                    self.counters.skipped += 1
                 } else {
-                    self.take(change, now: clocks.now)
+                    self.enqueue(change, now: clocks.now)
                 }
             }
             let before = self.read
             self.read = page.next ?? StreamPosition(entry: shard.end ?? before.entry)
-            if self.read.entry > self.passesOverUntil ?? .max { self.passesOverUntil = nil }
+            if self.read.entry > self.skipsUntil ?? .max { self.skipsUntil = nil }
             guard self.read > before else { return }
         }
     }
 
-    private mutating func wants(_ record: StreamRecord) -> Bool {
+    private mutating func shouldDeliver(_ record: StreamRecord) -> Bool {
         if case .time(let time) = self.trigger.start { return record.at >= time }
-        guard let last = self.passesOverUntil else { return true }
+        guard let last = self.skipsUntil else { return true }
         if record.position.entry <= last, record.at < self.trigger.since { return false }
-        self.passesOverUntil = nil
+        self.skipsUntil = nil
         return true
     }
 
@@ -136,13 +135,13 @@ public struct TriggerReader: Sendable {
         }
     }
 
-    /// The shard to read from; the next one only once all of this one is done with.
+    /// Returns the shard to read, moving to the next only after all queued changes are finished.
     private mutating func nextShard(_ group: PartitionReplica) -> StreamShard? {
         let next = self.firstUnread(of: group)
         guard let next, next.start != self.shard?.start else { return next }
         guard self.lanes.allSatisfy(\.isEmpty) else { return nil }
-        // Between the two something was forgotten before it was read.
-        if self.read.entry > 0, next.start > self.read.entry { self.account.hasMissed = true }
+        // A gap between the shards means that unread changes were trimmed.
+        if self.read.entry > 0, next.start > self.read.entry { self.counters.hasMissed = true }
         self.window = nil
         self.shard = next
         self.isShardGone = false
@@ -152,36 +151,36 @@ public struct TriggerReader: Sendable {
     }
 
     private func passesFilters(_ change: StreamedChange, of sourceARN: String) -> Bool {
-        let tree = change.tree(sourceARN: sourceARN)
+        let tree = change.filterRecord(sourceARN: sourceARN)
         return self.trigger.settings.filters.contains { $0.matches(tree) }
     }
 
-    public mutating func take(_ change: StreamedChange, now: Instant) {
+    public mutating func enqueue(_ change: StreamedChange, now: Instant) {
         let lane = XXHash64.hash(change.key.bytes, seed: 0) % UInt64(self.lanes.count)
         self.lanes[Int(lane)].append(change, now: now)
     }
 
     // MARK: Calls
 
-    /// What is to be given up before anything is called.
-    mutating func abandoned(wall: WallTime, now: Instant, _ bug: Bug?) -> [FunctionEvent] {
+    /// Discards expired changes before any call starts, and returns their failure reports.
+    mutating func discardExpired(wall: WallTime, now: Instant, _ bug: Bug?) -> [FunctionEvent] {
         self.lanes.indices.flatMap { lane -> [FunctionEvent] in
-            guard self.lanes[lane].due(now: now) != nil else { return [] }
+            guard self.lanes[lane].dueBatch(now: now) != nil else { return [] }
             let failed =
-                self.isShardGone && bug != .poisonKept ? self.lanes[lane].takeFailed() : nil
+                self.isShardGone && bug != .poisonKept ? self.lanes[lane].removeFailed() : nil
             if failed?.window?.isOver == true { self.window = nil }
-            let batch = failed ?? self.lanes[lane].takeOverdue(self.trigger.settings, wall: wall)
-            return batch.map { self.giveUp($0, .tooOld) } ?? []
+            let batch = failed ?? self.lanes[lane].removeExpired(self.trigger.settings, wall: wall)
+            return batch.map { self.discard($0, .tooOld) } ?? []
         }
     }
 
-    /// The lanes whose function is to be called now, and with what.
-    mutating func due(now: Instant, wall: WallTime) -> [(lane: Int, event: FunctionEvent)] {
+    /// Returns the lanes that are due for an invocation, with their events.
+    mutating func dueEvents(now: Instant, wall: WallTime) -> [(lane: Int, event: FunctionEvent)] {
         guard let shard else { return [] }
         let name = ShardName(openedAt: shard.openedAt, partition: self.partition.number)
-        self.fill(now: now, wall: wall)
+        self.makeBatches(now: now, wall: wall)
         return self.lanes.indices.compactMap { lane in
-            guard let batch = self.lanes[lane].due(now: now) else { return nil }
+            guard let batch = self.lanes[lane].dueBatch(now: now) else { return nil }
             var window = batch.window
             if let open = self.window { window?.state = open.state }
             if let precision = self.trigger.export {
@@ -191,11 +190,11 @@ public struct TriggerReader: Sendable {
         }
     }
 
-    /// Makes batches of what waits in lanes that have none.
-    public mutating func fill(now: Instant, wall: WallTime) {
+    /// Forms a batch in each lane that has none.
+    public mutating func makeBatches(now: Instant, wall: WallTime) {
         let isExport = self.trigger.export != nil
         for lane in self.lanes.indices {
-            self.lanes[lane].fill(
+            self.lanes[lane].makeBatch(
                 self.trigger.settings,
                 self.window,
                 bytesMax: isExport ? TriggerLimits.exportBytesMax : TriggerLimits.eventBytesMax,
@@ -205,87 +204,89 @@ public struct TriggerReader: Sendable {
         }
     }
 
-    public mutating func called(_ lane: Int, _ call: UInt64, now: Instant) {
-        self.lanes[lane].called(call, now: now)
+    public mutating func markInvoked(lane: Int, call: UInt64, now: Instant) {
+        self.lanes[lane].markInvoked(call, now: now)
     }
 
-    mutating func withdraw(_ call: UInt64) {
+    mutating func cancelCall(_ call: UInt64) {
         guard let lane = self.lanes.firstIndex(where: { $0.call == call }) else { return }
-        self.lanes[lane].withdraw()
+        self.lanes[lane].cancelCall()
     }
 
     /// Makes a batch that the function has processed due once more, if `isHit` selects it.
     ///
-    /// - Returns: nil if the answer is to be taken as usual.
+    /// - Returns: Nil if the response must be handled normally.
     mutating func duplicate(
-        after answer: FunctionAnswer,
+        after response: FunctionResponse,
         of call: UInt64,
         if isHit: ([StreamedChange]) -> Bool
     ) -> Outcome? {
         guard self.trigger.export == nil,
             let lane = self.lanes.firstIndex(where: { $0.call == call }),
             let batch = self.lanes[lane].batches.first, !batch.isDuplicate,
-            batch.taken(by: answer, self.trigger.settings) == batch.changes.count,
+            batch.processedCount(in: response, self.trigger.settings) == batch.changes.count,
             isHit(batch.changes)
         else { return nil }
         self.lanes[lane].duplicate()
-        self.account.lastError = nil
-        return Outcome(taken: batch.changes[...])
+        self.counters.lastError = nil
+        return Outcome(processed: batch.changes[...])
     }
 
-    /// What came of a call.
+    /// The outcome of an invocation.
     public struct Outcome: Sendable {
-        /// Changes that the function has taken.
-        public var taken: ArraySlice<StreamedChange> = []
-        /// What is given up.
-        public var lost: [FunctionEvent] = []
+        /// The changes that the function processed.
+        public var processed: ArraySlice<StreamedChange> = []
+        /// The reports for discarded changes.
+        public var failureReports: [FunctionEvent] = []
     }
 
-    /// Takes in how a call went.
-    public mutating func take(
-        _ answer: FunctionAnswer,
+    /// Handles the result of an invocation.
+    public mutating func handleResponse(
+        _ response: FunctionResponse,
         of call: UInt64,
         now: Instant
     ) -> Outcome {
-        // Not one of a former reader, from before this node led the partition anew.
+        // Ignore calls made by a reader from an earlier leadership.
         guard let lane = self.lanes.firstIndex(where: { $0.call == call }),
             let batch = self.lanes[lane].batches.first
         else { return Outcome() }
-        var answer = answer
-        if case .done(_, let state) = answer, let window = batch.window {
+        var response = response
+        if case .done(_, let state) = response, let window = batch.window {
             if let state, state.count <= TriggerLimits.stateBytesMax {
                 self.window = window.isOver ? nil : window
                 self.window?.state = state
             } else if window.isOver {
                 self.window = nil
             } else {
-                answer = .failed("the function returned no state of at most 1 MB for its window")
+                response = .failed("the function returned no state of at most 1 MB for its window")
             }
         }
-        let taken = batch.taken(by: answer, self.trigger.settings)
-        self.account.note(answer, taken: taken, of: batch)
-        var outcome = Outcome(taken: batch.changes.prefix(taken))
-        if let lost = self.lanes[lane].take(answer, self.trigger.settings, now: now) {
+        let processed = batch.processedCount(in: response, self.trigger.settings)
+        self.counters.record(response, processed: processed, of: batch)
+        var outcome = Outcome(processed: batch.changes.prefix(processed))
+        if let lost = self.lanes[lane].handleResponse(response, self.trigger.settings, now: now) {
             if lost.window?.isOver == true { self.window = nil }
-            let isReported = if case .done = answer { true } else { false }
-            outcome.lost = self.giveUp(lost, .retriesExhausted, isReported: isReported)
+            let isReported = if case .done = response { true } else { false }
+            outcome.failureReports = self.discard(lost, .retriesExhausted, isReported: isReported)
         }
         return outcome
     }
 
-    /// A report names a shard and a range of it, from which its reader fetches what was given up:
-    /// so each strand has one of its own.
-    private mutating func giveUp(
+    /// Discards a batch and returns its failure reports.
+    ///
+    /// A report names one shard and sequence range from which the changes can be fetched, so each
+    /// strand gets its own.
+    private mutating func discard(
         _ batch: TriggerLane.Batch,
         _ reason: AbandonedBatch.Reason,
         isReported: Bool = false
     ) -> [FunctionEvent] {
-        self.account.abandoned += UInt64(batch.changes.count)
+        self.counters.abandoned += UInt64(batch.changes.count)
         guard let destination = self.trigger.settings.onFailure, let shard else { return [] }
         let function = self.trigger.settings.qualifiedFunction ?? self.trigger.settings.function
         let strands = batch.changes.map { self.strand(of: $0, in: shard) }
         return Set(strands).sorted().map { strand in
-            let time = shard.openedAt(strand: strand)
+            let time = shard.openedAt(subShard: strand)
             let name = ShardName(openedAt: time, partition: self.partition.number)
             let changes = zip(batch.changes, strands).filter { $1 == strand }.map(\.0)
             var lost = AbandonedBatch(reason, calls: batch.calls, function: function, name, changes)
@@ -296,59 +297,59 @@ public struct TriggerReader: Sendable {
     }
 
     private func strand(of change: StreamedChange, in shard: StreamShard) -> Int {
-        guard shard.strands.count > 1, let schema, let key = try? ItemKey(schema, from: change.key)
+        guard shard.subShards.count > 1, let schema, let key = try? ItemKey(schema, from: change.key)
         else { return 0 }
-        return shard.strands.firstIndex { $0.keys.contains(key.bytes) } ?? 0
+        return shard.subShards.firstIndex { $0.keys.contains(key.bytes) } ?? 0
     }
 
-    // MARK: The place on record
+    // MARK: Checkpoints
 
-    /// The oldest change that is not done with.
+    /// The oldest unfinished change.
     public var first: StreamedChange? {
         self.lanes.compactMap(\.first).min { $0.sequence < $1.sequence }
     }
 
-    /// Whether all changes of a closed partition are done with, so that no leader tells any again.
+    /// Returns whether all changes of a closed partition are finished and checkpointed.
     func isDone(_ group: PartitionReplica) -> Bool {
         let hasMore = self.firstUnread(of: group) != nil
-        let isRecorded = self.passesOverUntil != nil || self.seen <= self.recorded.position
+        let isRecorded = self.skipsUntil != nil || self.seen <= self.recorded.position
         return !hasMore && self.lanes.allSatisfy(\.isEmpty) && isRecorded
             && group.applied.value == group.lastProposed
     }
 
-    /// What is to be put on record now, if anything.
-    public func place(now: Instant, catalog: UInt64, _ bug: Bug? = nil) -> ReaderPlace? {
+    /// Returns the checkpoint to propose now, if one is due.
+    public func dueCheckpoint(now: Instant, catalog: UInt64, _ bug: Bug? = nil) -> ReaderCheckpoint? {
         let first = bug == .placeBeforeFunction ? nil : self.first
         let position =
             first.map {
                 self.shard?.position(of: $0.sequence) ?? StreamPosition(number: $0.sequence)
             } ?? self.seen
-        let state = self.carried
-        // Who goes on from a place on record passes over nothing.
-        guard self.passesOverUntil == nil,
+        let state = self.checkpointState
+        // Do not checkpoint while skipping, because a resumed reader skips nothing.
+        guard self.skipsUntil == nil,
             position > self.recorded.position || state != self.recorded.state,
             now.since(self.recorded.at) >= TriggerLimits.recordInterval
         else { return nil }
-        return ReaderPlace(self.trigger.number, position, state: state, catalog: catalog)
+        return ReaderCheckpoint(self.trigger.number, position, state: state, catalog: catalog)
     }
 
-    mutating func recorded(_ place: ReaderPlace, now: Instant) {
-        self.recorded = (place.position, place.state, now)
+    mutating func markCheckpointed(_ start: ReaderCheckpoint, now: Instant) {
+        self.recorded = (start.position, start.state, now)
     }
 }
 
 extension TriggerReader {
-    /// Begins in a partition that has come to be led here; nil while its stream is not open yet.
+    /// Creates the reader of a new leader, or returns nil if the stream is not open yet.
     init?(_ trigger: Trigger, _ group: PartitionReplica) throws(StreamReadError) {
-        if let place = group.place(of: trigger.number) {
-            self.init(trigger, group.id, at: place.position, state: place.state)
+        if let start = group.checkpoint(of: trigger.number) {
+            self.init(trigger, group.id, at: start.position, state: start.state)
             return
         }
-        // Begun in the shards of a former stream, an export would take the way to its own for a
-        // gap.
+        // An export that started in an earlier stream's shards would see a false gap before its
+        // own.
         guard
-            trigger.export == nil || group.keepsWantedStream || group.isSealed
-                || group.kin.isRetired
+            trigger.export == nil || group.hasDesiredStream || group.isSealed
+                || group.lineage.isRetired
         else { return nil }
         let shards = group.shards.filter { trigger.reads($0) }
         guard let first = shards.first else { return nil }
@@ -358,15 +359,15 @@ extension TriggerReader {
         }
         let time = trigger.since
         let shard = shards.first { $0.closedAt.map { $0 >= time } ?? true } ?? shards.last ?? first
-        // Older changes may follow, which the reader passes over.
-        let place = try group.position(inShard: shard.start, at: time).position
-        self.init(trigger, group.id, at: place, state: [])
-        if trigger.start == .latest { self.passesOverUntil = group.partition.settled.index }
+        // Older changes may follow, which the reader skips.
+        let start = try group.position(inShard: shard.start, at: time).position
+        self.init(trigger, group.id, at: start, state: [])
+        if trigger.start == .latest { self.skipsUntil = group.partition.storeCursor.index }
     }
 }
 
 extension Trigger {
-    /// Where a new reader looks for its start.
+    /// The time at which a new reader starts.
     fileprivate var since: WallTime {
         switch self.start {
         case .trimHorizon: WallTime(nanoseconds: 0)
@@ -380,15 +381,14 @@ extension Trigger {
     }
 }
 
-/// What the next leader's reader is to know beside the place: what was taken and missed so far, and
-/// the state that a function carries through a window.
+/// The state stored with a checkpoint: the counters and the open tumbling window.
 extension TriggerReader {
-    fileprivate var carried: [UInt8] {
+    fileprivate var checkpointState: [UInt8] {
         var writer = ByteWriter(reserving: 32 + (self.window?.state.count ?? 0))
-        writer.varint(self.account.taken)
-        writer.varint(self.account.abandoned)
-        writer.varint(self.account.skipped)
-        writer.bool(self.account.hasMissed)
+        writer.varint(self.counters.processed)
+        writer.varint(self.counters.abandoned)
+        writer.varint(self.counters.skipped)
+        writer.bool(self.counters.hasMissed)
         guard let window else { return writer.bytes }
         writer.varint(window.start)
         writer.varint(window.end)
@@ -396,16 +396,16 @@ extension TriggerReader {
         return writer.bytes
     }
 
-    static func carried(_ bytes: [UInt8]) -> (TriggerAccount, TriggerWindow?) {
+    static func checkpointState(_ bytes: [UInt8]) -> (TriggerCounters, TriggerWindow?) {
         var reader = ByteReader(bytes)
-        var account = TriggerAccount()
-        account.taken = (try? reader.varint()) ?? 0
-        account.abandoned = (try? reader.varint()) ?? 0
-        account.skipped = (try? reader.varint()) ?? 0
-        account.hasMissed = (try? reader.bool()) ?? false
+        var counters = TriggerCounters()
+        counters.processed = (try? reader.varint()) ?? 0
+        counters.abandoned = (try? reader.varint()) ?? 0
+        counters.skipped = (try? reader.varint()) ?? 0
+        counters.hasMissed = (try? reader.bool()) ?? false
         guard let start = try? reader.varint(), let end = try? reader.varint(),
             let state = try? reader.raw(reader.remaining)
-        else { return (account, nil) }
-        return (account, TriggerWindow(start: start, end: end, state: state))
+        else { return (counters, nil) }
+        return (counters, TriggerWindow(start: start, end: end, state: state))
     }
 }

@@ -1,63 +1,62 @@
 public import DataModel
 public import Primitives
 
-/// The keys that weigh the most, of all tables together, in bounded memory.
+/// Tracks the heaviest keys of all tables in bounded memory.
 ///
-/// Misra and Gries' summary, with its decrements in batches (Anderson and others, 2017): when there
-/// are twice as many counters as are to be kept, the lighter half goes. A key then weighs at least
-/// what its counter has seen and at most ``Counter/error`` more. Errors are zero until the first
-/// half goes, and never above the weight of all divided by the number that is kept.
+/// This is the Misra-Gries summary with batched decrements (Anderson and others, 2017): when the
+/// counters reach twice the target number, the lighter half is evicted. A key's true weight is at
+/// least its count and at most ``Counter/error`` more. Errors are zero until the first eviction,
+/// and never exceed the total weight divided by the target number.
 public struct FrequentKeys: Sendable {
     public struct Counter: Sendable {
         public let table: TableID
-        /// The first that was met of those that it counts.
+        /// The first key seen with this counter's hash.
         public let key: ItemKey
         public fileprivate(set) var reads: UInt64 = 0
         public fileprivate(set) var writes: UInt64 = 0
-        /// So much may have been forgotten before it had this counter.
+        /// An upper bound on the key's weight before this counter existed.
         public let error: UInt64
         fileprivate let number: UInt64
     }
 
-    /// The heaviest of one table or index.
+    /// The heaviest keys of one table or index.
     public struct Ranking: Sendable {
         public let table: TableID
         /// The heaviest first.
         public fileprivate(set) var counters: [Counter] = []
         /// The weight of all its keys; exact.
         public fileprivate(set) var total: UInt64 = 0
-        /// It had at least so many keys.
+        /// A lower bound on the number of distinct keys.
         public fileprivate(set) var keyCount = 0
         /// No key that is not listed weighs more.
         public fileprivate(set) var othersMax: UInt64 = 0
     }
 
     private struct Rank: Comparable {
-        let most: UInt64
-        let place: Int
+        let upperBound: UInt64
+        let position: Int
 
-        static func < (lhs: Self, rhs: Self) -> Bool {
-            (lhs.most, rhs.place) < (rhs.most, lhs.place)
+        static func < (_ lhs: Self, _ rhs: Self) -> Bool {
+            (lhs.upperBound, rhs.position) < (rhs.upperBound, lhs.position)
         }
     }
 
-    /// Of long keys fewer are kept, so that they take no more than this for each counter.
+    /// The average key size above which fewer counters are kept.
     private static let keyBytesPerCounter = 200
 
     private let kept: Int
     private let writeWeight: UInt64
     private var counters: [Counter] = []
-    private var index = PlaceIndex()
+    private var index = PositionMap()
     private var keyBytes = 0
     /// No key without a counter weighs more.
     private var floor: UInt64 = 0
-    /// Their totals are those of the counters that went.
+    /// The rankings in progress; their totals hold the weight of evicted counters.
     private var tables: [Ranking] = []
-    private var tableIndex = PlaceIndex()
+    private var tableIndex = PositionMap()
 
-    /// - Parameters:
-    ///   - kept: so many keys stay when room is made.
-    ///   - writeWeight: a write counts for so many reads.
+    /// Creates a summary that keeps `kept` keys on eviction and weighs a write as `writeWeight`
+    /// reads.
     public init(kept: Int = 10_000, writeWeight: UInt64) {
         precondition(kept > 0)
         self.kept = kept
@@ -75,11 +74,11 @@ public struct FrequentKeys: Sendable {
         reads: UInt64,
         writes: UInt64
     ) {
-        let number = PlaceIndex.number(table.number, hash)
-        let place = self.index.place(of: number)
-        guard place == self.counters.count else {
-            self.counters[place].reads &+= reads
-            self.counters[place].writes &+= writes
+        let number = PositionMap.combine(table.number, hash)
+        let position = self.index.position(of: number)
+        guard position == self.counters.count else {
+            self.counters[position].reads &+= reads
+            self.counters[position].writes &+= writes
             return
         }
         self.counters.append(
@@ -93,32 +92,32 @@ public struct FrequentKeys: Sendable {
             )
         )
         self.keyBytes &+= key.bytes.count
-        if place &+ 1 >= 2 &* self.kept || self.keyBytes > 2 &* self.kept &* Self.keyBytesPerCounter
+        if position &+ 1 >= 2 &* self.kept || self.keyBytes > 2 &* self.kept &* Self.keyBytesPerCounter
         {
-            self.makeRoom()
+            self.evictLighterHalf()
         }
     }
 
     @inline(__always)
-    private func seen(at place: Int) -> UInt64 {
-        self.counters[place].reads &+ self.writeWeight &* self.counters[place].writes
+    private func observedWeight(at position: Int) -> UInt64 {
+        self.counters[position].reads &+ self.writeWeight &* self.counters[position].writes
     }
 
     @inline(never)
-    private mutating func makeRoom() {
-        let most = self.counters.indices.map { self.seen(at: $0) &+ self.counters[$0].error }
+    private mutating func evictLighterHalf() {
+        let most = self.counters.indices.map { self.observedWeight(at: $0) &+ self.counters[$0].error }
         self.floor = Self.median(of: most, from: self.floor)
         var staying: [Counter] = []
-        self.index = PlaceIndex()
+        self.index = PositionMap()
         self.keyBytes = 0
-        for place in self.counters.indices {
-            if most[place] > self.floor {
-                _ = self.index.place(of: self.counters[place].number)
-                self.keyBytes += self.counters[place].key.bytes.count
-                staying.append(self.counters[place])
+        for position in self.counters.indices {
+            if most[position] > self.floor {
+                _ = self.index.position(of: self.counters[position].number)
+                self.keyBytes += self.counters[position].key.bytes.count
+                staying.append(self.counters[position])
             } else {
-                let table = self.place(of: self.counters[place].table)
-                self.tables[table].total += self.seen(at: place)
+                let table = self.position(of: self.counters[position].table)
+                self.tables[table].total += self.observedWeight(at: position)
             }
         }
         self.counters = staying
@@ -138,24 +137,24 @@ public struct FrequentKeys: Sendable {
         return high
     }
 
-    private mutating func place(of table: TableID) -> Int {
-        let place = self.tableIndex.place(of: table.number)
-        if place == self.tables.count { self.tables.append(Ranking(table: table)) }
-        return place
+    private mutating func position(of table: TableID) -> Int {
+        let position = self.tableIndex.position(of: table.number)
+        if position == self.tables.count { self.tables.append(Ranking(table: table)) }
+        return position
     }
 
-    /// So many of each table's heaviest keys as `length` says; counting begins anew.
+    /// Returns up to `length` of each table's heaviest keys, and resets the summary.
     public mutating func takeRankings(length: (TableID) -> Int) -> [Ranking] {
         var lists: [(length: Int, heap: Heap<Rank>)] = []
-        for place in self.counters.indices {
-            let table = self.place(of: self.counters[place].table)
+        for position in self.counters.indices {
+            let table = self.position(of: self.counters[position].table)
             while lists.count <= table {
                 lists.append((length(self.tables[lists.count].table), Heap()))
             }
-            let seen = self.seen(at: place)
+            let seen = self.observedWeight(at: position)
             self.tables[table].total += seen
             self.tables[table].keyCount += 1
-            var out = Rank(most: seen + self.counters[place].error, place: place)
+            var out = Rank(upperBound: seen + self.counters[position].error, position: position)
             if lists[table].heap.count < lists[table].length {
                 lists[table].heap.insert(out)
                 continue
@@ -165,14 +164,14 @@ public struct FrequentKeys: Sendable {
                 lists[table].heap.insert(out)
                 out = least
             }
-            self.tables[table].othersMax = max(self.tables[table].othersMax, out.most)
+            self.tables[table].othersMax = max(self.tables[table].othersMax, out.upperBound)
         }
         var rankings = self.tables
         for table in rankings.indices {
             rankings[table].othersMax = max(rankings[table].othersMax, self.floor)
             guard table < lists.count else { continue }
             rankings[table].counters = lists[table].heap.removeAll().sorted(by: >)
-                .map { self.counters[$0.place] }
+                .map { self.counters[$0.position] }
         }
         self = FrequentKeys(kept: self.kept, writeWeight: self.writeWeight)
         return rankings

@@ -3,10 +3,10 @@ public import GlobalReplication
 import PartiQL
 public import Primitives
 
-/// How the requests of a node's own clients have ended since it was last asked.
+/// The outcomes of a node's client requests since the last collection.
 ///
-/// Its host keeps it, where requests arrive and answers leave: so one that is handed over, tried
-/// again or done in parts counts once.
+/// The host records them where it sends responses, so a request counts once even if it is
+/// forwarded, retried or split.
 public struct RequestLedger: Sendable {
     public enum Kind: UInt8, Sendable {
         case getItem, putItem, updateItem, deleteItem, query, scan
@@ -16,7 +16,7 @@ public struct RequestLedger: Sendable {
         case batchExecuteStatement, executeTransaction, getRecords, searchVectors
     }
 
-    /// What is kept of a request until it is answered: of most only two words.
+    /// The part of a request that is retained until its response; usually just two words.
     public enum Subject: Sendable {
         case item(Kind, table: String)
         indirect case other(Operation)
@@ -30,13 +30,13 @@ public struct RequestLedger: Sendable {
         }
     }
 
-    /// Of one kind of request to one table.
+    /// The metrics of one kind of request to one table.
     public struct Row: Sendable {
         /// Empty for GetRecords, which names only a partition.
         public let table: String
         public let partition: PartitionID?
         public let kind: Kind
-        /// Of those that succeeded.
+        /// The latencies of successful requests.
         public fileprivate(set) var latencies = Histogram()
         public fileprivate(set) var items = UsageTally()
         public fileprivate(set) var throttled: UInt64 = 0
@@ -46,118 +46,118 @@ public struct RequestLedger: Sendable {
         public fileprivate(set) var conflicts: UInt64 = 0
     }
 
-    /// So many rows mean that nobody asks: they are dropped.
+    /// The row count at which the ledger assumes that it is not being collected and drops its rows.
     private static let rowsMax = 8_192
 
     public private(set) var rows: [Row] = []
-    /// Refused for what they asked, whatever table they named.
+    /// The number of user errors across all tables.
     public private(set) var userErrors: UInt64 = 0
     public private(set) var hasGap = false
-    private var index = PlaceIndex()
-    /// The row of the last request; the next is often of the same.
+    private var index = PositionMap()
+    /// The row of the last request, which the next one often shares.
     private var latest = 0
 
     public init() {}
 
     public var isEmpty: Bool { self.rows.isEmpty && self.userErrors == 0 }
 
-    /// A request was answered; the usual answer to a request for an item needs no look.
-    public mutating func count(_ subject: Subject, _ answer: Answer, status: Int, took: Nanoseconds)
+    /// Counts a finished request; a successful item response is not inspected.
+    public mutating func count(_ subject: Subject, _ response: OperationOutcome, status: Int, latency: Nanoseconds)
     {
         switch subject {
-        case .other(let operation): self.count(operation, answer, took: took)
+        case .other(let operation): self.count(operation, response, latency: latency)
         case .item(let kind, let table):
-            let ending = status == 200 ? .success : RequestEnding(answer)
-            if self.admits(ending) { self.count(kind, table, ending, took) }
+            let result = status == 200 ? .success : RequestResultKind(response)
+            if self.admits(result) { self.count(kind, table, result, latency) }
         }
     }
 
-    /// Whether a request that ends so has a row.
-    private mutating func admits(_ ending: RequestEnding) -> Bool {
-        if ending == .userError || ending == .conflict { self.userErrors += 1 }
+    /// Counts a user error, and returns whether the outcome belongs in a row.
+    private mutating func admits(_ result: RequestResultKind) -> Bool {
+        if result == .userError || result == .conflict { self.userErrors += 1 }
         if self.rows.count >= Self.rowsMax {
-            (self.rows, self.index, self.hasGap) = ([], PlaceIndex(), true)
+            (self.rows, self.index, self.hasGap) = ([], PositionMap(), true)
         }
-        return ending != .userError
+        return result != .userError
     }
 
-    /// A request was answered; without an operation it could not be read.
-    public mutating func count(_ operation: Operation?, _ answer: Answer, took: Nanoseconds) {
-        let ending = RequestEnding(answer)
-        guard self.admits(ending), let operation else { return }
+    /// Counts a finished request; `operation` is nil if it could not be parsed.
+    public mutating func count(_ operation: Operation?, _ response: OperationOutcome, latency: Nanoseconds) {
+        let result = RequestResultKind(response)
+        guard self.admits(result), let operation else { return }
         switch operation {
-        case .getItem(let request): self.count(.getItem, request.table, ending, took)
-        case .write(let write): self.count(Kind(write.action), write.table, ending, took)
+        case .getItem(let request): self.count(.getItem, request.table, result, latency)
+        case .write(let write): self.count(Kind(write.action), write.table, result, latency)
         case .query(let request):
-            self.count(.query, request.table, ending, took, items: answer.itemCount)
+            self.count(.query, request.table, result, latency, items: response.itemCount)
         case .scan(let request):
-            self.count(.scan, request.table, ending, took, items: answer.itemCount)
-        case .searchVectors(let request): self.count(.searchVectors, request.table, ending, took)
+            self.count(.scan, request.table, result, latency, items: response.itemCount)
+        case .searchVectors(let request): self.count(.searchVectors, request.table, result, latency)
         case .batchGetItem(let request):
-            self.count(.batchGetItem, request.tables.map(\.table), answer, ending, took)
+            self.count(.batchGetItem, request.tables.map(\.table), response, result, latency)
         case .batchWriteItem(let request):
-            self.count(.batchWriteItem, request.tables.map(\.table), answer, ending, took)
+            self.count(.batchWriteItem, request.tables.map(\.table), response, result, latency)
         case .transactGetItems(let request):
-            self.count(.transactGetItems, request.gets.map(\.table), answer, ending, took)
+            self.count(.transactGetItems, request.gets.map(\.table), response, result, latency)
         case .transactWriteItems(let request):
-            self.count(.transactWriteItems, request.actions.map(\.table), answer, ending, took)
-        case .statement(let statement): self.count(statement, answer, ending, took)
+            self.count(.transactWriteItems, request.actions.map(\.table), response, result, latency)
+        case .statement(let statement): self.count(statement, response, result, latency)
         case .stream(.records(let iterator, _)):
-            let place = self.place(.getRecords, "", PartitionID(iterator.partition))
-            self.rows[place].count(ending, took)
-        case .stream, .table, .load, .answered: break
+            let position = self.rowIndex(.getRecords, table: "", partition: PartitionID(iterator.partition))
+            self.rows[position].count(result, latency)
+        case .stream, .table, .load, .immediate: break
         }
     }
 
     private mutating func count(
         _ statement: StatementOperation,
-        _ answer: Answer,
-        _ ending: RequestEnding,
-        _ took: Nanoseconds
+        _ response: OperationOutcome,
+        _ result: RequestResultKind,
+        _ latency: Nanoseconds
     ) {
         switch statement {
         case .point(let point):
-            self.count(.select, point.read.table, ending, took, items: answer.selectedCount)
+            self.count(.select, point.read.table, result, latency, items: response.selectedCount)
         case .one(let request):
             let kind = Kind(request.statement)
-            let items = kind == .select ? answer.selectedCount : nil
-            self.count(kind, request.statement.table, ending, took, items: items)
-        case .batch: self.count(.batchExecuteStatement, statement.tables, answer, ending, took)
-        case .transaction: self.count(.executeTransaction, statement.tables, answer, ending, took)
+            let items = kind == .select ? response.selectedCount : nil
+            self.count(kind, request.statement.table, result, latency, items: items)
+        case .batch: self.count(.batchExecuteStatement, statement.tables, response, result, latency)
+        case .transaction: self.count(.executeTransaction, statement.tables, response, result, latency)
         }
     }
 
     private mutating func count(
         _ kind: Kind,
         _ table: String,
-        _ ending: RequestEnding,
-        _ took: Nanoseconds,
+        _ result: RequestResultKind,
+        _ latency: Nanoseconds,
         items: Int? = nil
     ) {
-        let place = self.place(kind, table, nil)
-        self.rows[place].count(ending, took)
-        if let items { self.rows[place].items.add(UInt64(items)) }
+        let position = self.rowIndex(kind, table: table, partition: nil)
+        self.rows[position].count(result, latency)
+        if let items { self.rows[position].items.add(UInt64(items)) }
     }
 
-    /// It counts once for each of its tables, which are listed as often as they have actions.
+    /// Counts a request once per table; `tables` lists the table of each action.
     private mutating func count(
         _ kind: Kind,
         _ tables: [String],
-        _ answer: Answer,
-        _ ending: RequestEnding,
-        _ took: Nanoseconds
+        _ response: OperationOutcome,
+        _ result: RequestResultKind,
+        _ latency: Nanoseconds
     ) {
-        if ending == .conflict, case .failure(let error) = answer {
+        if result == .conflict, case .failure(let error) = response {
             for (table, reason) in zip(tables, error.reasons)
-            where reason.code == .transactionConflict { self.count(kind, table, ending, took) }
+            where reason.code == .transactionConflict { self.count(kind, table, result, latency) }
             return
         }
-        for (place, table) in tables.enumerated() where tables.firstIndex(of: table) == place {
-            self.count(kind, table, ending, took)
+        for (position, table) in tables.enumerated() where tables.firstIndex(of: table) == position {
+            self.count(kind, table, result, latency)
         }
     }
 
-    private mutating func place(_ kind: Kind, _ table: String, _ partition: PartitionID?) -> Int {
+    private mutating func rowIndex(_ kind: Kind, table: String, partition: PartitionID?) -> Int {
         if self.latest < self.rows.count, self.rows[self.latest].kind == kind, partition == nil,
             self.rows[self.latest].table == table
         {
@@ -165,19 +165,19 @@ public struct RequestLedger: Sendable {
         }
         var name = table
         let hash = partition?.number ?? name.withUTF8 { XXHash64.hash(UnsafeRawBufferPointer($0)) }
-        let place = self.index.place(of: PlaceIndex.number(UInt64(kind.rawValue), hash))
-        if place == self.rows.count {
+        let position = self.index.position(of: PositionMap.combine(UInt64(kind.rawValue), hash))
+        if position == self.rows.count {
             self.rows.append(Row(table: table, partition: partition, kind: kind))
         }
-        self.latest = place
-        return place
+        self.latest = position
+        return position
     }
 }
 
 extension RequestLedger.Row {
-    fileprivate mutating func count(_ ending: RequestEnding, _ took: Nanoseconds) {
-        switch ending {
-        case .success: self.latencies.record(took)
+    fileprivate mutating func count(_ result: RequestResultKind, _ latency: Nanoseconds) {
+        switch result {
+        case .success: self.latencies.record(latency)
         case .throttled: self.throttled += 1
         case .failedCondition: self.failedConditions += 1
         case .conflict: self.conflicts += 1
@@ -188,7 +188,7 @@ extension RequestLedger.Row {
 }
 
 extension RequestLedger.Kind {
-    /// The service's name of the operation.
+    /// The operation's name in the DynamoDB API.
     public var operation: String {
         guard self.verb == nil else { return "ExecuteStatement" }
         return self.capitalized

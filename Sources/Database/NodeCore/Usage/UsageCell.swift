@@ -2,7 +2,7 @@ public import GlobalReplication
 public import Primitives
 public import Throttling
 
-/// Who has used capacity, or was refused it.
+/// The source of consumed or throttled capacity.
 public enum UsageSource: Sendable {
     case client
     /// Another region's changes.
@@ -11,7 +11,7 @@ public enum UsageSource: Sendable {
     case index
 }
 
-/// How many values there were, their sum, and the least and the greatest of them.
+/// The count, sum, minimum and maximum of a series of values.
 public struct UsageTally: Equatable, Sendable {
     public private(set) var count: UInt64 = 0
     public private(set) var sum: UInt64 = 0
@@ -27,7 +27,7 @@ public struct UsageTally: Equatable, Sendable {
     }
 }
 
-/// What a node has counted of one partition, or of a table or global index as a whole.
+/// A node's usage counters for one partition, or for a whole table or global index.
 public struct UsageCell: Sendable {
     public struct Throttles: Equatable, Sendable {
         public let use: CapacityUse
@@ -35,37 +35,37 @@ public struct UsageCell: Sendable {
         public internal(set) var count: UInt64
     }
 
-    /// Of one other region's changes.
+    /// The changes received from one other region.
     public struct Arrivals: Sendable {
         public let source: RegionID
         public internal(set) var bytes: UInt64 = 0
         public internal(set) var lags = Histogram()
     }
 
-    /// Of the table or the index.
+    /// The ID of the table or index.
     public let id: TableID
     public let partition: PartitionID?
-    /// Empty when the catalog did not know it any more.
+    /// The table's name, or empty if the catalog no longer listed it.
     public internal(set) var table = ""
     public internal(set) var index: String?
-    /// The partition's among those of its table, from one; nil when it served no more.
-    public internal(set) var place: Int?
+    /// The partition's one-based position in its table, or nil if it no longer served.
+    public internal(set) var ordinal: Int?
 
-    /// In half units, as are the next two.
+    /// The read capacity in half units; `writes` and `replicated` use the same unit.
     public internal(set) var reads = UsageTally()
     public internal(set) var writes = UsageTally()
     /// Writes of other regions.
     public internal(set) var replicated = UsageTally()
     public internal(set) var throttles: [Throttles] = []
 
-    /// Items that their time to live has deleted.
+    /// The number of items that TTL deleted.
     public internal(set) var expired: UInt64 = 0
-    /// What calls of GetRecords have returned.
+    /// The number of records returned per GetRecords call.
     public internal(set) var records = UsageTally()
     public internal(set) var recordBytes = UsageTally()
     public internal(set) var arrivals: [Arrivals] = []
 
-    mutating func place(ofArrivalsFrom source: RegionID) -> Int {
+    mutating func ordinal(ofArrivalsFrom source: RegionID) -> Int {
         if let known = self.arrivals.firstIndex(where: { $0.source == source }) { return known }
         self.arrivals.append(Arrivals(source: source))
         return self.arrivals.count - 1

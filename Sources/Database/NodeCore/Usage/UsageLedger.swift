@@ -6,50 +6,50 @@ import Placement
 import Primitives
 import Throttling
 
-/// What tables, indexes, partitions and keys have used on this node since it was last asked.
+/// The usage of tables, indexes, partitions and keys on this node since the last collection.
 ///
-/// It is only written to: nothing that the node decides depends on it. Units are the true ones,
-/// whatever the scale of capacity is.
+/// No decision of the node depends on it. Units are unscaled, regardless of the capacity scale.
 struct UsageLedger {
-    /// What of a key behind its partition key tells items apart.
+    /// Describes which bytes after the partition key identify an item.
     private enum ItemShape {
         case table
         /// An entry ends with the key of its table's item, which is no part of the index's key.
         case index(sortKeyCount: Int)
     }
 
-    /// So many cells and rankings mean that nobody asks: they go, and the next page says so.
+    /// The number of uncollected cells and rankings at which they are dropped and a gap is
+    /// reported.
     private static let cellsMax = 32_768
 
     private var cells: [UsageCell] = []
-    private var index = PlaceIndex()
-    /// The first so many cells have their names.
+    private var index = PositionMap()
+    /// The number of leading cells whose names are resolved.
     private var namedCount = 0
     private var hasDropped = false
 
-    /// A write counts for three reads, as a partition takes a third as many of them.
+    /// The hottest partition keys; a write weighs three reads, matching a partition's limits.
     private var accessedKeys = FrequentKeys(writeWeight: 3)
     private var accessedItems = FrequentKeys(writeWeight: 3)
     private var throttledKeys = FrequentKeys(writeWeight: 1)
     private var throttledItems = FrequentKeys(writeWeight: 1)
-    /// Tables and indexes with Contributor Insights: of these items are counted too.
+    /// The tables and indexes with Contributor Insights, whose items are counted too.
     private var watched: [TableID: ItemShape] = [:]
-    /// The names of their rules.
+    /// The Contributor Insights rule names of each watched table or index.
     private var rules: [TableID: [String]] = [:]
-    /// Counts of keys that a change of the rules has ended.
+    /// The rankings that a rule change ended early.
     private var ended: [KeyRanking] = []
     private var catalogVersion: UInt64 = 0
 
     // MARK: Counting
 
     @inline(__always)
-    mutating func consumed(_ charge: Charge, source: UsageSource) {
+    mutating func recordCharge(_ charge: CapacityCharge, source: UsageSource) {
         let (use, table, halfUnits) = (charge.use, charge.home, UInt64(charge.halfUnits))
-        let place = self.place(of: table, charge.partition)
+        let position = self.cellIndex(of: table, charge.partition)
         switch (use, source) {
-        case (.read, _): self.cells[place].reads.add(halfUnits)
-        case (.write, .replication): self.cells[place].replicated.add(halfUnits)
-        case (.write, _): self.cells[place].writes.add(halfUnits)
+        case (.read, _): self.cells[position].reads.add(halfUnits)
+        case (.write, .replication): self.cells[position].replicated.add(halfUnits)
+        case (.write, _): self.cells[position].writes.add(halfUnits)
         }
         guard let key = charge.key else { return }
         let (reads, writes) = use == .read ? (halfUnits, 0) : (0, halfUnits)
@@ -58,20 +58,20 @@ struct UsageLedger {
         self.accessedItems.add(key, hash: hash, of: table, reads: reads, writes: writes)
     }
 
-    /// One read or write was refused; a request may have several.
-    mutating func throttled(
+    /// Counts one throttled read or write, of which a request may have several.
+    mutating func recordThrottle(
         _ use: CapacityUse,
         _ cause: ThrottleCause,
         of table: TableID,
         in partition: PartitionID?,
         key: ItemKey?
     ) {
-        let place = self.place(of: table, partition)
-        let known = self.cells[place].throttles.firstIndex { $0.use == use && $0.cause == cause }
+        let position = self.cellIndex(of: table, partition)
+        let known = self.cells[position].throttles.firstIndex { $0.use == use && $0.cause == cause }
         if let known {
-            self.cells[place].throttles[known].count += 1
+            self.cells[position].throttles[known].count += 1
         } else {
-            self.cells[place].throttles.append(.init(use: use, cause: cause, count: 1))
+            self.cells[position].throttles.append(.init(use: use, cause: cause, count: 1))
         }
         guard let key else { return }
         let (reads, writes): (UInt64, UInt64) = use == .read ? (1, 0) : (0, 1)
@@ -80,51 +80,51 @@ struct UsageLedger {
         self.throttledItems.add(key, hash: hash, of: table, reads: reads, writes: writes)
     }
 
-    mutating func expired(_ count: Int, of table: TableID) {
+    mutating func recordExpired(_ count: Int, of table: TableID) {
         guard count > 0 else { return }
-        let place = self.place(of: table, nil)
-        self.cells[place].expired += UInt64(count)
+        let position = self.cellIndex(of: table, nil)
+        self.cells[position].expired += UInt64(count)
     }
 
-    /// A call of GetRecords was answered.
-    mutating func returned(records: Int, bytes: Int, of table: TableID) {
-        let place = self.place(of: table, nil)
-        self.cells[place].records.add(UInt64(records))
-        self.cells[place].recordBytes.add(UInt64(bytes))
+    /// Counts the result of a GetRecords call.
+    mutating func recordStreamRead(records: Int, bytes: Int, of table: TableID) {
+        let position = self.cellIndex(of: table, nil)
+        self.cells[position].records.add(UInt64(records))
+        self.cells[position].recordBytes.add(UInt64(bytes))
     }
 
-    mutating func received(bytes: Int, from source: RegionID, of table: TableID) {
-        let place = self.place(of: table, nil)
-        let arrivals = self.cells[place].place(ofArrivalsFrom: source)
-        self.cells[place].arrivals[arrivals].bytes += UInt64(bytes)
+    mutating func recordReplication(bytes: Int, from source: RegionID, of table: TableID) {
+        let position = self.cellIndex(of: table, nil)
+        let arrivals = self.cells[position].ordinal(ofArrivalsFrom: source)
+        self.cells[position].arrivals[arrivals].bytes += UInt64(bytes)
     }
 
-    mutating func applied(_ lags: Histogram, from source: RegionID, of table: TableID) {
-        let place = self.place(of: table, nil)
-        let arrivals = self.cells[place].place(ofArrivalsFrom: source)
-        self.cells[place].arrivals[arrivals].lags.merge(lags)
+    mutating func recordLag(_ lags: Histogram, from source: RegionID, of table: TableID) {
+        let position = self.cellIndex(of: table, nil)
+        let arrivals = self.cells[position].ordinal(ofArrivalsFrom: source)
+        self.cells[position].arrivals[arrivals].lags.merge(lags)
     }
 
     @inline(__always)
-    private mutating func place(of table: TableID, _ partition: PartitionID?) -> Int {
-        let place = self.index.place(of: PlaceIndex.number(table.number, partition?.number ?? 0))
-        if place == self.cells.count {
+    private mutating func cellIndex(of table: TableID, _ partition: PartitionID?) -> Int {
+        let position = self.index.position(of: PositionMap.combine(table.number, partition?.number ?? 0))
+        if position == self.cells.count {
             self.cells.append(UsageCell(id: table, partition: partition))
         }
-        return place
+        return position
     }
 
-    /// Nil where items are not counted, and for a key that names no more than a partition key.
+    /// Hashes an item's key, or returns nil if items are not counted or the key has no sort key.
     private func itemHash(_ key: ItemKey, of table: TableID) -> UInt64? {
         guard let shape = self.watched[table] else { return nil }
         var sort = key.sortKeyBytes
-        if case .index(let count) = shape { sort = Self.closedValues(count, of: sort) }
+        if case .index(let count) = shape { sort = Self.leadingValues(count, of: sort) }
         guard !sort.isEmpty else { return nil }
         return key.bytes[..<sort.endIndex].withUnsafeBytes { XXHash64.hash($0) }
     }
 
-    /// The first so many values; each ends with two zeros, which it has nowhere else.
-    private static func closedValues(_ count: Int, of bytes: ArraySlice<UInt8>) -> ArraySlice<UInt8>
+    /// Returns the first `count` encoded values, each of which is terminated by two zero bytes.
+    private static func leadingValues(_ count: Int, of bytes: ArraySlice<UInt8>) -> ArraySlice<UInt8>
     {
         var (end, left) = (bytes.startIndex, count)
         while left > 0, end + 1 < bytes.endIndex {
@@ -137,18 +137,18 @@ struct UsageLedger {
 
     // MARK: Names
 
-    /// Whether ``follow(_:)`` has something to do.
+    /// Returns whether ``resolveNames(_:)`` has work to do.
     func isBehind(catalogVersion: UInt64) -> Bool {
         self.namedCount < self.cells.count || catalogVersion != self.catalogVersion
     }
 
-    /// Names new cells at once: their table may be gone by the time that they are asked for.
-    mutating func follow(_ catalog: Catalog) {
-        for place in self.namedCount..<self.cells.count {
-            guard let (table, index) = catalog.owner(of: self.cells[place].id) else { continue }
-            self.cells[place].table = table.name
-            self.cells[place].index = index?.name
-            self.cells[place].place = self.cells[place].partition.flatMap(catalog.ordinal)
+    /// Names new cells immediately, because their table may be deleted before they are collected.
+    mutating func resolveNames(_ catalog: Catalog) {
+        for position in self.namedCount..<self.cells.count {
+            guard let (table, index) = catalog.owner(of: self.cells[position].id) else { continue }
+            self.cells[position].table = table.name
+            self.cells[position].index = index?.name
+            self.cells[position].ordinal = self.cells[position].partition.flatMap(catalog.ordinal)
         }
         self.namedCount = self.cells.count
         if self.cells.count + self.ended.count > Self.cellsMax {
@@ -156,17 +156,17 @@ struct UsageLedger {
             self.ended = []
             self.hasDropped = true
         }
-        if catalog.version != self.catalogVersion { self.followInsights(catalog) }
+        if catalog.version != self.catalogVersion { self.refreshInsightRules(catalog) }
     }
 
-    /// Of thousands of tables only those are looked at that have changed.
-    private mutating func followInsights(_ catalog: Catalog) {
+    /// Updates the Contributor Insights rules, examining only watched and changed tables.
+    private mutating func refreshInsightRules(_ catalog: Catalog) {
         let known = catalog.version > self.catalogVersion ? self.catalogVersion : 0
         self.catalogVersion = catalog.version
         var candidates = Set(self.watched.keys)
-        for place in catalog.tables.indices where catalog.tables[place].version >= known {
-            candidates.insert(catalog.tables[place].id)
-            candidates.formUnion(catalog.tables[place].options.globals.map(\.id))
+        for position in catalog.tables.indices where catalog.tables[position].version >= known {
+            candidates.insert(catalog.tables[position].id)
+            candidates.formUnion(catalog.tables[position].options.globals.map(\.id))
         }
         self.watched = [:]
         var rules: [TableID: [String]] = [:]
@@ -178,7 +178,7 @@ struct UsageLedger {
             rules[id] = table.insightRules(of: id)
         }
         guard rules != self.rules else { return }
-        // Keys are counted all the time, and a new rule is not to have those from before it.
+        // Keys are always counted, so reset the counts to exclude traffic from before a new rule.
         let rankings = self.takeRankings(catalog)
         self.ended += rankings
         self.rules = rules
@@ -186,9 +186,9 @@ struct UsageLedger {
 
     // MARK: Pages
 
-    /// All that was counted since the last page; keys count on unless they are asked for.
+    /// Returns and resets the usage; key counts keep accumulating unless `withKeys` is set.
     mutating func takePage(withKeys: Bool, _ catalog: Catalog) -> UsagePage {
-        self.follow(catalog)
+        self.resolveNames(catalog)
         var page = UsagePage(cells: self.takeCells(), hasGap: self.hasDropped)
         page.rankings = self.ended
         (self.hasDropped, self.ended) = (false, [])
@@ -213,7 +213,7 @@ struct UsageLedger {
     }
 
     private mutating func takeCells() -> [UsageCell] {
-        defer { (self.cells, self.index, self.namedCount) = ([], PlaceIndex(), 0) }
+        defer { (self.cells, self.index, self.namedCount) = ([], PositionMap(), 0) }
         return self.cells.filter { !$0.table.isEmpty }
     }
 }

@@ -5,19 +5,20 @@ import GlobalReplication
 import Placement
 import Primitives
 
-/// What a node has counted between two questions.
+/// A node's usage between two collections.
 public struct UsagePage: Sendable {
     public let cells: [UsageCell]
     public internal(set) var rankings: [KeyRanking] = []
-    /// Something was dropped before it, as nobody asked.
+    /// Whether earlier usage was dropped because it was not collected.
     public let hasGap: Bool
 
     public var isEmpty: Bool { self.cells.isEmpty && self.rankings.isEmpty && !self.hasGap }
 }
 
-/// The hottest keys of a table or a global index, as people write them.
+/// The hottest keys of a table or global index, formatted for display.
 public struct KeyRanking: Sendable {
-    /// By the names of Contributor Insights; accesses weigh in half units, refusals one each.
+    /// A Contributor Insights rule; accesses are weighed in half units, and throttles count one
+    /// each.
     public enum Rule: String, Sendable {
         case accessedKeys = "PKC"
         case accessedItems = "SKC"
@@ -27,19 +28,19 @@ public struct KeyRanking: Sendable {
 
     public struct Key: Sendable {
         public let text: String
-        /// Its partition's among those of the table, from one.
-        public let place: Int?
+        /// The one-based position of the key's partition in its table.
+        public let ordinal: Int?
         public let counter: FrequentKeys.Counter
     }
 
-    /// So many keys are told; to write one out costs a tenth of a request.
+    /// The number of keys reported; formatting one costs a tenth of a request.
     static let length = 16
     static let lengthWithInsights = 100
 
     public let table: String
     public let index: String?
     public let rule: Rule
-    /// The name that Contributor Insights had for it while these were counted, if they were on.
+    /// The Contributor Insights rule that was active while the keys were counted, if any.
     public let insightRule: String?
     public let keys: [Key]
     public let ranking: FrequentKeys.Ranking
@@ -59,7 +60,7 @@ public struct KeyRanking: Sendable {
             let partition = catalog.map.partition(of: ranking.table, holding: key.bytes)
             return Key(
                 text: isOfItems ? notation.text(of: key.bytes) : notation.partitionText(of: key),
-                place: partition.flatMap { catalog.ordinal(of: $0.id) },
+                ordinal: partition.flatMap { catalog.ordinal(of: $0.id) },
                 counter: counter
             )
         }
@@ -67,14 +68,14 @@ public struct KeyRanking: Sendable {
 }
 
 extension Catalog {
-    /// The table of this id, also one that only its stream is left of, or the index and its table.
+    /// Returns the table, possibly sealed, with this ID, or the index and its table.
     func owner(of id: TableID) -> (table: TableRecord, index: IndexRecord?)? {
         if let (table, index) = self.index(id) { return (table, index) }
-        return self.streamedTable(id).map { ($0, nil) }
+        return self.liveOrSealedTable(id).map { ($0, nil) }
     }
 
-    /// As `atoll partitions` numbers it.
+    /// Returns a partition's number as `atoll partitions` shows it.
     func ordinal(of partition: PartitionID) -> Int? {
-        self.map.place(of: partition).map { $0 + 1 }
+        self.map.servingIndex(of: partition).map { $0 + 1 }
     }
 }

@@ -1,7 +1,7 @@
-/// Cuts a statement's bytes into tokens; blanks and comments are left out.
+/// Splits a statement into tokens, skipping whitespace and comments.
 ///
-/// What begins no token, or ends too early, ends the work: the service then says only that the
-/// statement wasn't well formed.
+/// For an invalid or unterminated token, DynamoDB reports only that the statement wasn't well
+/// formed.
 struct Lexer {
     private let text: [UInt8]
     private var offset = 0
@@ -15,13 +15,13 @@ struct Lexer {
         return lexer.tokens
     }
 
-    private func byte(_ distance: Int = 0) -> UInt8? {
+    private func peek(_ distance: Int = 0) -> UInt8? {
         self.offset + distance < self.text.count ? self.text[self.offset + distance] : nil
     }
 
     private func failure(from start: Int) -> StatementError {
         var end = min(max(self.offset, start + 1), self.text.count)
-        // A character of several bytes is pointed at as a whole.
+        // Extend the range to cover an entire multi-byte character.
         while end < self.text.count, self.text[end] & 0xC0 == 0x80 { end += 1 }
         return .malformed("", at: start..<end)
     }
@@ -31,30 +31,30 @@ struct Lexer {
     }
 
     private mutating func next() throws(StatementError) -> Bool {
-        while let byte = self.byte(), byte == 0x20 || byte >= 0x09 && byte <= 0x0D {
+        while let byte = self.peek(), byte == 0x20 || byte >= 0x09 && byte <= 0x0D {
             self.offset += 1
         }
         let start = self.offset
-        guard let first = self.byte() else {
+        guard let first = self.peek() else {
             self.add(.end, from: start)
             return false
         }
         switch first {
         case 0x41...0x5A, 0x61...0x7A, UInt8(ascii: "_"), UInt8(ascii: "$"):
-            while let byte = self.byte(), Self.isWord(byte) { self.offset += 1 }
-            self.add(Words.kind(of: self.text[start..<self.offset]) ?? .name, from: start)
+            while let byte = self.peek(), Self.isWord(byte) { self.offset += 1 }
+            self.add(PartiQLKeywords.kind(of: self.text[start..<self.offset]) ?? .name, from: start)
         case 0x30...0x39:
-            try self.number(from: start)
-        case UInt8(ascii: ".") where self.byte(1).map(Self.isDigit) == true:
-            try self.number(from: start)
-        case UInt8(ascii: "'"): try self.quoted(.text, from: start)
-        case UInt8(ascii: "\""): try self.quoted(.quotedName, from: start)
-        case UInt8(ascii: "`"): try self.quoted(.ion, from: start)
-        case UInt8(ascii: "-") where self.byte(1) == UInt8(ascii: "-"):
-            while let byte = self.byte(), byte != 0x0A, byte != 0x0D { self.offset += 1 }
-        case UInt8(ascii: "/") where self.byte(1) == UInt8(ascii: "*"):
-            try self.comment(from: start)
-        default: try self.symbol(first, from: start)
+            try self.scanNumber(from: start)
+        case UInt8(ascii: ".") where self.peek(1).map(Self.isDigit) == true:
+            try self.scanNumber(from: start)
+        case UInt8(ascii: "'"): try self.scanQuoted(.text, from: start)
+        case UInt8(ascii: "\""): try self.scanQuoted(.quotedName, from: start)
+        case UInt8(ascii: "`"): try self.scanQuoted(.ion, from: start)
+        case UInt8(ascii: "-") where self.peek(1) == UInt8(ascii: "-"):
+            while let byte = self.peek(), byte != 0x0A, byte != 0x0D { self.offset += 1 }
+        case UInt8(ascii: "/") where self.peek(1) == UInt8(ascii: "*"):
+            try self.skipComment(from: start)
+        default: try self.scanSymbol(first, from: start)
         }
         return true
     }
@@ -69,24 +69,24 @@ struct Lexer {
     private static func isDigit(_ byte: UInt8) -> Bool { byte >= 0x30 && byte <= 0x39 }
 
     private mutating func skipDigits() {
-        while let byte = self.byte(), Self.isDigit(byte) { self.offset += 1 }
+        while let byte = self.peek(), Self.isDigit(byte) { self.offset += 1 }
     }
 
     /// `7`, `7.`, `7.5`, `.5`, `7e1`, `7.5e-1`; a point may not follow a bare one.
-    private mutating func number(from start: Int) throws(StatementError) {
+    private mutating func scanNumber(from start: Int) throws(StatementError) {
         self.skipDigits()
-        if self.byte() == UInt8(ascii: ".") {
+        if self.peek() == UInt8(ascii: ".") {
             self.offset += 1
             let fraction = self.offset
             self.skipDigits()
-            if self.offset == fraction, self.byte() == UInt8(ascii: ".") {
+            if self.offset == fraction, self.peek() == UInt8(ascii: ".") {
                 throw self.failure(from: start)
             }
         }
-        if let letter = self.byte(), letter | 0x20 == UInt8(ascii: "e") {
+        if let letter = self.peek(), letter | 0x20 == UInt8(ascii: "e") {
             // `5.e` needs digits as well.
             self.offset += 1
-            if self.byte() == UInt8(ascii: "+") || self.byte() == UInt8(ascii: "-") {
+            if self.peek() == UInt8(ascii: "+") || self.peek() == UInt8(ascii: "-") {
                 self.offset += 1
             }
             let exponent = self.offset
@@ -98,7 +98,7 @@ struct Lexer {
         self.add(.number, from: start)
     }
 
-    /// The service keeps exponents in 32 bits.
+    /// Whether the exponent fits into 32 bits, as DynamoDB requires.
     private func fitsExponent(_ start: Int) -> Bool {
         var value: Int64 = 0
         for digit in self.text[start..<self.offset] {
@@ -108,29 +108,27 @@ struct Lexer {
         return value <= Int64(Int32.max) + (isNegative ? 1 : 0)
     }
 
-    /// A text between quotes.
-    ///
-    /// Two of them inside stand for one. Ion has none of that.
-    private mutating func quoted(
+    /// Scans quoted text, in which a doubled quote is an escaped quote, except in Ion.
+    private mutating func scanQuoted(
         _ kind: TokenKind,
         from start: Int
     ) throws(StatementError) {
         let quote = self.text[start]
         self.offset += 1
-        while let byte = self.byte() {
+        while let byte = self.peek() {
             self.offset += 1
             guard byte == quote else { continue }
-            guard kind != .ion, self.byte() == quote else { return self.add(kind, from: start) }
+            guard kind != .ion, self.peek() == quote else { return self.add(kind, from: start) }
             self.offset += 1
         }
         throw self.failure(from: start)
     }
 
-    private mutating func comment(from start: Int) throws(StatementError) {
+    private mutating func skipComment(from start: Int) throws(StatementError) {
         self.offset += 2
-        while let byte = self.byte() {
+        while let byte = self.peek() {
             self.offset += 1
-            if byte == UInt8(ascii: "*"), self.byte() == UInt8(ascii: "/") {
+            if byte == UInt8(ascii: "*"), self.peek() == UInt8(ascii: "/") {
                 self.offset += 1
                 return
             }
@@ -138,17 +136,17 @@ struct Lexer {
         throw self.failure(from: start)
     }
 
-    private mutating func symbol(_ first: UInt8, from start: Int) throws(StatementError) {
-        if let second = self.byte(1), let kind = Self.pair(first, second) {
+    private mutating func scanSymbol(_ first: UInt8, from start: Int) throws(StatementError) {
+        if let second = self.peek(1), let kind = Self.twoByteToken(first, second) {
             self.offset += 2
             return self.add(kind, from: start)
         }
-        guard let kind = Self.single(first) else { throw self.failure(from: start) }
+        guard let kind = Self.oneByteToken(first) else { throw self.failure(from: start) }
         self.offset += 1
         self.add(kind, from: start)
     }
 
-    private static func pair(_ first: UInt8, _ second: UInt8) -> TokenKind? {
+    private static func twoByteToken(_ first: UInt8, _ second: UInt8) -> TokenKind? {
         switch (first, second) {
         case (UInt8(ascii: "<"), UInt8(ascii: "=")): .lessOrEqual
         case (UInt8(ascii: "<"), UInt8(ascii: ">")): .notEqual
@@ -161,7 +159,7 @@ struct Lexer {
         }
     }
 
-    private static func single(_ byte: UInt8) -> TokenKind? {
+    private static func oneByteToken(_ byte: UInt8) -> TokenKind? {
         switch byte {
         case UInt8(ascii: "("): .leftParenthesis
         case UInt8(ascii: ")"): .rightParenthesis

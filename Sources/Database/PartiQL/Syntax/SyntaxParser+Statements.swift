@@ -1,33 +1,33 @@
-/// Terms that begin with a word of the grammar: statements above all.
+/// Parses statements and other terms that begin with a keyword.
 extension SyntaxParser {
-    mutating func wordTerm() throws(StatementError) -> Term {
-        let place = self.token.place
+    mutating func parseKeywordTerm() throws(StatementError) -> Term {
+        let span = self.token.span
         switch self.token.kind {
         case .select:
             self.advance()
-            return Term(shape: .statement(.select(try self.selection())), place: place)
+            return Term(shape: .statement(.select(try self.parseSelect())), span: span)
         case .from:
             self.advance()
-            return Term(shape: .statement(try self.changeBehindSource()), place: place)
+            return Term(shape: .statement(try self.parseFromUpdate()), span: span)
         case .update:
             self.advance()
-            let target = try self.simplePath()
-            return Term(shape: .statement(try self.change(.update, target)), place: place)
+            let target = try self.parseSimplePath()
+            return Term(shape: .statement(try self.parseUpdateOrDelete(.update, target)), span: span)
         case .delete:
             self.advance()
             guard self.accept(.from) else { throw self.failure("Expected FROM after DELETE") }
-            let target = try self.simplePath()
-            return Term(shape: .statement(try self.change(.delete, target)), place: place)
+            let target = try self.parseSimplePath()
+            return Term(shape: .statement(try self.parseUpdateOrDelete(.delete, target)), span: span)
         case .insert where self.token(1).kind == .into:
             self.advance()
             self.advance()
-            return Term(shape: .statement(try self.insertion()), place: place)
+            return Term(shape: .statement(try self.parseInsert()), span: span)
         case .set, .remove:
-            _ = try self.changes()
-            return Term(shape: .statement(.unsupported("DataManipulation")), place: place)
-        case .create, .drop: return try self.definition()
+            _ = try self.parseUpdateActions()
+            return Term(shape: .statement(.unsupported("DataManipulation")), span: span)
+        case .create, .drop: return try self.parseDDL()
         case .cast, .case, .substring, .trim, .extract, .date, .time, .values:
-            return try self.foreignTerm()
+            return try self.parseUnsupportedTerm()
         case .and, .or, .like, .is, .in, .between, .setOperator, .equal, .notEqual, .less,
             .lessOrEqual, .greater, .greaterOrEqual, .slash, .percent, .bars, .at:
             throw self.failure("Unexpected operator")
@@ -40,57 +40,57 @@ extension SyntaxParser {
 
     // MARK: SELECT
 
-    private mutating func selection() throws(StatementError) -> SelectClauses {
+    private mutating func parseSelect() throws(StatementError) -> SelectClauses {
         var unsupported: (name: String, place: Range<Int>)?
-        if self.token.kind == .distinct { unsupported = ("DISTINCT", self.token.place) }
+        if self.token.kind == .distinct { unsupported = ("DISTINCT", self.token.span) }
         if self.token.kind == .distinct || self.token.kind == .all { self.advance() }
         var list: [Term]?
         var isAliased = false
         if self.token.kind == .value {
-            unsupported = ("VALUE", self.token.place)
+            unsupported = ("VALUE", self.token.span)
             self.advance()
-            list = [try self.expression()]
+            list = [try self.parseExpression()]
         } else {
-            list = try self.selectList(&isAliased)
+            list = try self.parseSelectList(&isAliased)
         }
         guard self.accept(.from) else { throw self.failure("Expected FROM after SELECT list") }
-        var clauses = SelectClauses(list: list, source: try self.expression(above: 6))
+        var clauses = SelectClauses(list: list, source: try self.parseExpression(above: 6))
         clauses.unsupported = unsupported
         clauses.isAliased = isAliased
-        try self.aliases(&clauses.isAliased)
+        try self.parseSourceAliases(&clauses.isAliased)
         while self.accept(.comma) {
             clauses.isJoin = true
-            _ = try self.expression(above: 6)
-            try self.aliases(&clauses.isAliased)
+            _ = try self.parseExpression(above: 6)
+            try self.parseSourceAliases(&clauses.isAliased)
         }
-        if self.accept(.where) { clauses.condition = try self.expression(above: 6) }
-        if self.accept(.order) { clauses.order = try self.order() }
-        try self.foreignClauses(&clauses)
+        if self.accept(.where) { clauses.condition = try self.parseExpression(above: 6) }
+        if self.accept(.order) { clauses.order = try self.parseOrderBy() }
+        try self.parseUnsupportedClauses(&clauses)
         return clauses
     }
 
-    private static let wordsOfStatements: [TokenKind] = [
+    private static let statementKeywords: [TokenKind] = [
         .set, .remove, .update, .delete, .select, .from, .where,
     ]
 
-    private mutating func selectList(_ isAliased: inout Bool) throws(StatementError) -> [Term]? {
+    private mutating func parseSelectList(_ isAliased: inout Bool) throws(StatementError) -> [Term]? {
         var list: [Term] = []
         var star: Range<Int>?
         repeat {
             if self.token.kind == .star {
-                star = star ?? self.token.place
+                star = star ?? self.token.span
                 self.advance()
                 continue
             }
-            guard !Self.wordsOfStatements.contains(self.token.kind) else {
-                let word = String(decoding: self.word(self.token), as: UTF8.self)
+            guard !Self.statementKeywords.contains(self.token.kind) else {
+                let word = String(decoding: self.lowercased(self.token), as: UTF8.self)
                 throw self.failure(
                     "Expected identifier or an expression but found unexpected keyword '\(word)' "
                         + "in a select list."
                 )
             }
-            list.append(try self.expression())
-            try self.alias(&isAliased)
+            list.append(try self.parseExpression())
+            try self.parseAlias(&isAliased)
         } while self.accept(.comma)
         guard let star else { return list }
         guard list.isEmpty else {
@@ -104,30 +104,30 @@ extension SyntaxParser {
     }
 
     /// `AS name`, or the name alone.
-    private mutating func alias(_ isAliased: inout Bool) throws(StatementError) {
+    private mutating func parseAlias(_ isAliased: inout Bool) throws(StatementError) {
         let isNamed = self.accept(.as)
         guard isNamed || self.isName else { return }
         guard self.isName else { throw self.failure("Expected identifier for AS-alias") }
-        self.lastAlias = self.token.place
-        _ = self.name()
+        self.lastAlias = self.token.span
+        _ = self.consumeName()
         isAliased = true
     }
 
-    /// What a source may be called, with `AT` and `BY` as well.
-    private mutating func aliases(_ isAliased: inout Bool) throws(StatementError) {
-        try self.alias(&isAliased)
+    /// Parses a source's `AS`, `AT` and `BY` aliases.
+    private mutating func parseSourceAliases(_ isAliased: inout Bool) throws(StatementError) {
+        try self.parseAlias(&isAliased)
         for (kind, word) in [(TokenKind.atWord, "AT"), (.by, "BY")] where self.accept(kind) {
             guard self.isName else { throw self.failure("Expected identifier for \(word)-alias") }
-            _ = self.name()
+            _ = self.consumeName()
             isAliased = true
         }
     }
 
-    private mutating func order() throws(StatementError) -> [(term: Term, isDescending: Bool)] {
+    private mutating func parseOrderBy() throws(StatementError) -> [(term: Term, isDescending: Bool)] {
         try self.expect(.by, "BY")
         var order: [(term: Term, isDescending: Bool)] = []
         repeat {
-            let term = try self.expression()
+            let term = try self.parseExpression()
             let isDescending = self.token.kind == .descending
             if isDescending || self.token.kind == .ascending { self.advance() }
             order.append((term, isDescending))
@@ -135,8 +135,8 @@ extension SyntaxParser {
         return order
     }
 
-    /// `GROUP BY`, `HAVING`, `LIMIT` and `OFFSET`, which the service does not have.
-    private mutating func foreignClauses(
+    /// Parses `GROUP BY`, `HAVING`, `LIMIT` and `OFFSET`, which DynamoDB does not support.
+    private mutating func parseUnsupportedClauses(
         _ clauses: inout SelectClauses
     ) throws(StatementError) {
         let all: [(TokenKind, String)] = [
@@ -144,60 +144,60 @@ extension SyntaxParser {
         ]
         for (kind, name) in all where self.accept(kind) {
             if kind == .group { try self.expect(.by, "BY") }
-            let place = self.token.place
-            repeat { _ = try self.expression(above: 6) } while kind == .group && self.accept(.comma)
-            clauses.unsupported = clauses.unsupported ?? (name, place)
+            let span = self.token.span
+            repeat { _ = try self.parseExpression(above: 6) } while kind == .group && self.accept(.comma)
+            clauses.unsupported = clauses.unsupported ?? (name, span)
         }
     }
 
     // MARK: Changes
 
-    /// `INSERT INTO`, whose words are consumed.
-    private mutating func insertion() throws(StatementError) -> Clauses {
-        var clauses = ChangeClauses(kind: .insert, target: try self.simplePath())
+    /// Parses the rest of a statement after `INSERT INTO`.
+    private mutating func parseInsert() throws(StatementError) -> Clauses {
+        var clauses = ChangeClauses(kind: .insert, target: try self.parseSimplePath())
         guard self.accept(.value) else {
-            _ = try self.expression()
+            _ = try self.parseExpression()
             return .change(clauses)
         }
-        clauses.item = try self.expression()
-        clauses.returning = try self.returning()
+        clauses.item = try self.parseExpression()
+        clauses.returning = try self.parseReturning()
         return .change(clauses)
     }
 
-    /// An UPDATE or DELETE behind its table's name.
-    private mutating func change(
+    /// Parses the rest of an UPDATE or DELETE after the table name.
+    private mutating func parseUpdateOrDelete(
         _ kind: ChangeClauses.Kind,
         _ target: Term
     ) throws(StatementError) -> Clauses {
         var clauses = ChangeClauses(kind: kind, target: target)
-        try self.aliases(&clauses.isAliased)
-        if kind == .update { clauses.changes = try self.changes() }
-        if self.accept(.where) { clauses.condition = try self.expression() }
-        clauses.returning = try self.returning()
+        try self.parseSourceAliases(&clauses.isAliased)
+        if kind == .update { clauses.changes = try self.parseUpdateActions() }
+        if self.accept(.where) { clauses.condition = try self.parseExpression() }
+        clauses.returning = try self.parseReturning()
         return .change(clauses)
     }
 
     /// `FROM table WHERE condition SET …`: an UPDATE the other way round.
-    private mutating func changeBehindSource() throws(StatementError) -> Clauses {
-        var clauses = ChangeClauses(kind: .update, target: try self.expression())
-        try self.aliases(&clauses.isAliased)
-        if self.accept(.where) { clauses.condition = try self.expression() }
-        clauses.changes = try self.changes()
-        clauses.returning = try self.returning()
+    private mutating func parseFromUpdate() throws(StatementError) -> Clauses {
+        var clauses = ChangeClauses(kind: .update, target: try self.parseExpression())
+        try self.parseSourceAliases(&clauses.isAliased)
+        if self.accept(.where) { clauses.condition = try self.parseExpression() }
+        clauses.changes = try self.parseUpdateActions()
+        clauses.returning = try self.parseReturning()
         return .change(clauses)
     }
 
-    private mutating func changes() throws(StatementError) -> [ChangeClauses.Change] {
+    private mutating func parseUpdateActions() throws(StatementError) -> [ChangeClauses.Change] {
         var changes: [ChangeClauses.Change] = []
         while true {
             if self.accept(.set) {
                 repeat {
-                    let path = try self.simplePath()
+                    let path = try self.parseSimplePath()
                     try self.expect(.equal, "'='")
-                    changes.append(.set(path: path, value: try self.expression()))
+                    changes.append(.set(path: path, value: try self.parseExpression()))
                 } while self.accept(.comma)
             } else if self.accept(.remove) {
-                changes.append(.remove(path: try self.simplePath()))
+                changes.append(.remove(path: try self.parseSimplePath()))
             } else if changes.isEmpty {
                 throw self.failure("Expected data manipulation")
             } else {
@@ -206,7 +206,7 @@ extension SyntaxParser {
         }
     }
 
-    private mutating func returning() throws(StatementError) -> Returning? {
+    private mutating func parseReturning() throws(StatementError) -> Returning? {
         guard self.accept(.returning) else { return nil }
         let first = self.token.kind
         let second = self.token(1).kind
@@ -228,10 +228,10 @@ extension SyntaxParser {
         }
     }
 
-    // MARK: What the service does not have
+    // MARK: Syntax that DynamoDB does not support
 
-    private mutating func definition() throws(StatementError) -> Term {
-        let place = self.token.place
+    private mutating func parseDDL() throws(StatementError) -> Term {
+        let span = self.token.span
         let isCreating = self.token.kind == .create
         self.advance()
         let verb = isCreating ? "Create" : "Drop"
@@ -242,28 +242,28 @@ extension SyntaxParser {
         self.advance()
         if isTable || !isCreating {
             guard self.isName else { throw self.failure("Expected identifier!") }
-            _ = self.name()
+            _ = self.consumeName()
         }
         if !isTable {
             try self.expect(.on, "ON")
             guard self.isName else { throw self.failure("Expected identifier!") }
-            _ = self.name()
+            _ = self.consumeName()
             if isCreating {
                 try self.expect(.leftParenthesis, "parenthesis for keys")
-                repeat { _ = try self.simplePath() } while self.accept(.comma)
+                repeat { _ = try self.parseSimplePath() } while self.accept(.comma)
                 try self.expect(.rightParenthesis, "RIGHT_PAREN")
             }
         }
         let name = verb + (isTable ? "Table" : "Index")
-        return Term(shape: .statement(.unsupported(name)), place: place)
+        return Term(shape: .statement(.unsupported(name)), span: span)
     }
 
     /// Functions with a grammar of their own; what is in their parentheses does not matter.
-    private mutating func foreignTerm() throws(StatementError) -> Term {
+    private mutating func parseUnsupportedTerm() throws(StatementError) -> Term {
         let token = self.token
         self.advance()
         switch token.kind {
-        case .case: try self.cases()
+        case .case: try self.parseCase()
         case .date, .time:
             let kind = token.kind == .date ? "date" : "time"
             guard self.accept(.text) else {
@@ -290,24 +290,24 @@ extension SyntaxParser {
                 self.advance()
             }
         }
-        return Term(shape: .foreign(self.word(token)), place: token.place)
+        return Term(shape: .unsupported(self.lowercased(token)), span: token.span)
     }
 
-    /// `CASE [value] WHEN … THEN … [ELSE …] END` behind its first word.
-    private mutating func cases() throws(StatementError) {
-        func isNext(_ word: String) -> Bool { self.word(self.token).elementsEqual(word.utf8) }
-        if !isNext("when") { _ = try self.expression() }
+    /// Parses the rest of `CASE [value] WHEN … THEN … [ELSE …] END` after `CASE`.
+    private mutating func parseCase() throws(StatementError) {
+        func isNext(_ word: String) -> Bool { self.lowercased(self.token).elementsEqual(word.utf8) }
+        if !isNext("when") { _ = try self.parseExpression() }
         guard isNext("when") else { throw self.failure("Expected a WHEN clause in CASE") }
         while isNext("when") {
             self.advance()
-            _ = try self.expression()
+            _ = try self.parseExpression()
             guard isNext("then") else { throw self.failure("Expected THEN keyword") }
             self.advance()
-            _ = try self.expression()
+            _ = try self.parseExpression()
         }
         if isNext("else") {
             self.advance()
-            _ = try self.expression()
+            _ = try self.parseExpression()
         }
         guard isNext("end") else { throw self.failure("Expected END keyword") }
         self.advance()

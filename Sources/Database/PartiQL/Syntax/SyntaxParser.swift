@@ -1,14 +1,14 @@
-/// Parses a statement by the grammar of PartiQL, most of which the service then refuses.
+/// A precedence-climbing parser for the full PartiQL grammar, most of which DynamoDB later rejects.
 ///
-/// Every statement is an expression's first term, as in the open parser whose messages the service
-/// passes on: that decides which of them a mistake gets. Operators are parsed by precedence.
+/// A statement is parsed as the first term of an expression, as in the open-source parser whose
+/// messages DynamoDB returns. This determines which message each syntax error gets.
 struct SyntaxParser {
     let text: [UInt8]
     let tokens: [Token]
     var next = 0
     private var depth = 0
     private var parameterCount = 0
-    /// The last name that something was given.
+    /// The source range of the most recent alias.
     var lastAlias: Range<Int>?
 
     /// The deepest nesting of terms; DynamoDB accepts a thousand parentheses.
@@ -17,10 +17,10 @@ struct SyntaxParser {
     /// nested statements take up to twice as much, so each counts as two levels.
     private static let depthMax = 1_200
 
-    /// What the text is: a statement, or an expression that the service refuses as one.
+    /// Parses a statement, or a bare expression that is rejected later.
     static func parse(_ text: [UInt8]) throws(StatementError) -> Term {
         var parser = SyntaxParser(text: text, tokens: try Lexer.tokens(of: text))
-        let term = try parser.expression()
+        let term = try parser.parseExpression()
         let isOver =
             parser.token.kind == .end
             || parser.token.kind == .semicolon && parser.token(1).kind == .end
@@ -30,8 +30,8 @@ struct SyntaxParser {
                     ? "Unexpected token after semicolon. (Only one query is allowed.)"
                     : "Unexpected token after expression"
             )
-            // Of `FROM music WERE a = 1` the alias is what nobody meant.
-            if let alias = parser.aliasBefore { error.place = alias }
+            // In `FROM music WERE a = 1`, point at the accidental alias.
+            if let alias = parser.aliasBefore { error.span = alias }
             throw error
         }
         return term
@@ -42,7 +42,7 @@ struct SyntaxParser {
     var token: Token { self.tokens[self.next] }
 
     private var aliasBefore: Range<Int>? {
-        guard self.next > 0, self.tokens[self.next - 1].place == self.lastAlias else { return nil }
+        guard self.next > 0, self.tokens[self.next - 1].span == self.lastAlias else { return nil }
         return self.lastAlias
     }
 
@@ -50,7 +50,7 @@ struct SyntaxParser {
         self.tokens[min(self.next + distance, self.tokens.count - 1)]
     }
 
-    func failure(_ detail: String) -> StatementError { .malformed(detail, at: self.token.place) }
+    func failure(_ detail: String) -> StatementError { .malformed(detail, at: self.token.span) }
 
     mutating func advance() { if self.next < self.tokens.count - 1 { self.next += 1 } }
 
@@ -64,12 +64,11 @@ struct SyntaxParser {
         guard self.accept(kind) else { throw self.failure("Expected " + name) }
     }
 
-    /// A word as it is compared: in small letters.
-    func word(_ token: Token) -> [UInt8] {
-        self.text[token.place].map { $0 >= 0x41 && $0 <= 0x5A ? $0 | 0x20 : $0 }
+    func lowercased(_ token: Token) -> [UInt8] {
+        self.text[token.span].map { $0 >= 0x41 && $0 <= 0x5A ? $0 | 0x20 : $0 }
     }
 
-    /// What is between quotes, where two stand for one.
+    /// Returns a token's text without its quotes, with doubled quotes unescaped.
     private func unquoted(_ token: Token) -> [UInt8] {
         let inner = self.text[token.start + 1..<token.end - 1]
         let quote = self.text[token.start]
@@ -83,11 +82,11 @@ struct SyntaxParser {
         return bytes
     }
 
-    /// The name at the current token, which is one.
-    mutating func name() -> [UInt8] {
+    /// Consumes the current token, which must be a name.
+    mutating func consumeName() -> [UInt8] {
         let token = self.token
         self.advance()
-        return token.kind == .quotedName ? self.unquoted(token) : Array(self.text[token.place])
+        return token.kind == .quotedName ? self.unquoted(token) : Array(self.text[token.span])
     }
 
     var isName: Bool { self.token.kind == .name || self.token.kind == .quotedName }
@@ -122,7 +121,7 @@ struct SyntaxParser {
     }
 
     /// Goes one level deeper; the stack is bounded whatever the text.
-    private mutating func enter() throws(StatementError) {
+    private mutating func increaseDepth() throws(StatementError) {
         self.depth += 1
         guard self.depth <= Self.depthMax else {
             throw self.failure("The statement's terms are nested too deeply")
@@ -130,51 +129,51 @@ struct SyntaxParser {
     }
 
     /// An expression of operators that bind tighter than a precedence.
-    mutating func expression(above precedence: Int = -1) throws(StatementError) -> Term {
-        try self.enter()
-        var left = try self.signed()
+    mutating func parseExpression(above precedence: Int = -1) throws(StatementError) -> Term {
+        try self.increaseDepth()
+        var left = try self.parseUnary()
         while let infix = self.infix, infix.precedence > precedence {
-            left = try self.applied(infix, to: left)
+            left = try self.parseInfix(infix, left: left)
         }
         self.depth -= 1
         return left
     }
 
-    private mutating func applied(
+    private mutating func parseInfix(
         _ infix: Infix,
-        to left: Term
+        left: Term
     ) throws(StatementError) -> Term {
         if infix.isNegated { self.advance() }
         let shape: Term.Shape
         switch infix.kind {
-        case .is: return try self.typeTest(of: left)
+        case .is: return try self.parseTypeTest(of: left)
         case .in where self.token(1).kind == .leftParenthesis && self.token(2).kind != .select:
             self.advance()
-            let place = self.token.place
+            let span = self.token.span
             self.advance()
-            let list = try self.terms(until: .rightParenthesis, "RIGHT_PAREN")
-            shape = .infix(.isIn, left, Term(shape: .list(list), place: place))
+            let list = try self.parseTerms(until: .rightParenthesis, "RIGHT_PAREN")
+            shape = .infix(.isIn, left, Term(shape: .list(list), span: span))
         case .between:
-            let low = try self.rightSide(infix)
+            let low = try self.parseRightOperand(infix)
             try self.expect(.and, "AND keyword")
             guard self.token.kind != .end else {
                 throw self.failure("Expected expression after AND")
             }
-            shape = .between(left, low, try self.expression(above: infix.precedence))
+            shape = .between(left, low, try self.parseExpression(above: infix.precedence))
         default:
             let symbol = Self.symbol(infix.kind)
-            shape = .infix(symbol, left, try self.rightSide(infix))
+            shape = .infix(symbol, left, try self.parseRightOperand(infix))
         }
-        let term = Term(shape: shape, place: left.place)
-        return infix.isNegated ? Term(shape: .prefix(.not, term), place: left.place) : term
+        let term = Term(shape: shape, span: left.span)
+        return infix.isNegated ? Term(shape: .prefix(.not, term), span: left.span) : term
     }
 
-    private mutating func rightSide(_ infix: Infix) throws(StatementError) -> Term {
+    private mutating func parseRightOperand(_ infix: Infix) throws(StatementError) -> Term {
         guard self.tokens.count - self.next > 2 else {
             throw self.failure("Missing right-hand side expression of infix operator")
         }
         self.advance()
-        return try self.expression(above: infix.precedence)
+        return try self.parseExpression(above: infix.precedence)
     }
 
     private static func symbol(_ kind: TokenKind) -> Operator {
@@ -194,104 +193,104 @@ struct SyntaxParser {
         case .star: .times
         case .slash: .divide
         case .percent: .modulo
-        // Set operators as well: the service has none of them.
+        // This includes the set operators, none of which DynamoDB supports.
         default: .join
         }
     }
 
     /// `IS [NOT] type`.
-    private mutating func typeTest(of term: Term) throws(StatementError) -> Term {
+    private mutating func parseTypeTest(of term: Term) throws(StatementError) -> Term {
         self.advance()
         let isNegated = self.accept(.not)
-        guard TypeName.isKnown(self.word(self.token)) else {
+        guard TypeName.isKnown(self.lowercased(self.token)) else {
             throw self.failure("Expected type name")
         }
-        let type = TypeName(word: self.word(self.token))
+        let type = TypeName(word: self.lowercased(self.token))
         self.advance()
         if self.accept(.leftParenthesis) {
-            _ = try self.terms(until: .rightParenthesis, "RIGHT_PAREN")
+            _ = try self.parseTerms(until: .rightParenthesis, "RIGHT_PAREN")
         }
-        let test = Term(shape: .isType(term, type), place: term.place)
-        return isNegated ? Term(shape: .prefix(.not, test), place: term.place) : test
+        let test = Term(shape: .isType(term, type), span: term.span)
+        return isNegated ? Term(shape: .prefix(.not, test), span: term.span) : test
     }
 
-    /// A term with the signs before it; those of a number belong to it.
-    private mutating func signed() throws(StatementError) -> Term {
-        let place = self.token.place
+    /// Parses a term with its prefix operators, folding signs into a number literal.
+    private mutating func parseUnary() throws(StatementError) -> Term {
+        let span = self.token.span
         switch self.token.kind {
         case .not:
             self.advance()
-            let inner = try self.expression(above: 30)
-            return Term(shape: .prefix(.not, inner), place: place)
+            let inner = try self.parseExpression(above: 30)
+            return Term(shape: .prefix(.not, inner), span: span)
         case .plus, .minus:
             let isMinus = self.token.kind == .minus
             self.advance()
-            try self.enter()
-            let inner = try self.signed()
+            try self.increaseDepth()
+            let inner = try self.parseUnary()
             self.depth -= 1
             guard case .number(let digits) = inner.shape else {
-                return Term(shape: .prefix(isMinus ? .minus : .plus, inner), place: place)
+                return Term(shape: .prefix(isMinus ? .minus : .plus, inner), span: span)
             }
             guard isMinus else { return inner }
             let minus = UInt8(ascii: "-")
             let number = digits.first == minus ? Array(digits.dropFirst()) : [minus] + digits
-            return Term(shape: .number(number), place: inner.place)
-        default: return try self.continued(self.term())
+            return Term(shape: .number(number), span: inner.span)
+        default: return try self.parsePathSteps(after: self.parseTerm())
         }
     }
 
     // MARK: Terms
 
-    /// A term with the steps of a path behind it.
-    private mutating func continued(_ root: Term) throws(StatementError) -> Term {
+    /// Parses the path steps that follow a term.
+    private mutating func parsePathSteps(after root: Term) throws(StatementError) -> Term {
         var steps: [Term.Step] = []
         while true {
             if self.accept(.dot) {
                 if self.isName {
-                    steps.append(.name(self.name()))
+                    steps.append(.name(self.consumeName()))
                 } else if self.token.kind == .star {
-                    steps.append(.all(self.token.place))
+                    steps.append(.all(self.token.span))
                     self.advance()
                 } else {
                     throw self.failure("Invalid path dot component")
                 }
             } else if self.accept(.leftBracket) {
                 if self.token.kind == .star {
-                    steps.append(.all(self.token.place))
+                    steps.append(.all(self.token.span))
                     self.advance()
                 } else {
-                    steps.append(.element(try self.expression()))
+                    steps.append(.element(try self.parseExpression()))
                 }
                 try self.expect(.rightBracket, "RIGHT_BRACKET")
             } else {
                 break
             }
         }
-        return steps.isEmpty ? root : Term(shape: .path(root, steps), place: root.place)
+        return steps.isEmpty ? root : Term(shape: .path(root, steps), span: root.span)
     }
 
     /// A name with its path where nothing else may stand.
-    mutating func simplePath() throws(StatementError) -> Term {
-        let place = self.token.place
+    mutating func parseSimplePath() throws(StatementError) -> Term {
+        let span = self.token.span
         guard self.isName else { throw self.failure("Expected identifier for simple path") }
-        return try self.continued(Term(shape: .name(self.name()), place: place))
+        return try self.parsePathSteps(after: Term(shape: .name(self.consumeName()), span: span))
     }
 
-    private mutating func term() throws(StatementError) -> Term {
+    private mutating func parseTerm() throws(StatementError) -> Term {
         let token = self.token
         switch token.kind {
         case .name, .quotedName:
-            let name = self.name()
+            let name = self.consumeName()
             guard self.accept(.leftParenthesis) else {
-                return Term(shape: .name(name), place: token.place)
+                return Term(shape: .name(name), span: token.span)
             }
-            return try self.call(token)
+            return try self.parseCall(token)
         case .function where self.token(1).kind == .leftParenthesis:
             self.advance()
             self.advance()
-            return try self.call(token)
+            return try self.parseCall(token)
         case .text: return self.atom(.text(self.unquoted(token)))
-        case .number: return self.atom(.number(Array(self.text[token.place])))
+        case .number: return self.atom(.number(Array(self.text[token.span])))
         case .null: return self.atom(.null)
         case .missing: return self.atom(.missing)
         case .true: return self.atom(.bool(true))
@@ -302,73 +301,73 @@ struct SyntaxParser {
             return self.atom(.parameter(self.parameterCount - 1))
         case .at where self.token(1).kind == .name || self.token(1).kind == .quotedName:
             self.advance()
-            return Term(shape: .name(self.name()), place: token.place)
-        case .leftParenthesis, .leftBracket, .leftAngles, .leftCurly: return try self.container()
+            return Term(shape: .name(self.consumeName()), span: token.span)
+        case .leftParenthesis, .leftBracket, .leftAngles, .leftCurly: return try self.parseContainer()
         default:
-            try self.enter()
+            try self.increaseDepth()
             defer { self.depth -= 1 }
-            return try self.wordTerm()
+            return try self.parseKeywordTerm()
         }
     }
 
     private mutating func atom(_ shape: Term.Shape) -> Term {
         defer { self.advance() }
-        return Term(shape: shape, place: self.token.place)
+        return Term(shape: shape, span: self.token.span)
     }
 
     /// Terms between commas, the first of which must be there.
-    private mutating func terms(
+    private mutating func parseTerms(
         until end: TokenKind,
         _ name: String
     ) throws(StatementError) -> [Term] {
         var terms: [Term] = []
-        repeat { terms.append(try self.expression()) } while self.accept(.comma)
+        repeat { terms.append(try self.parseExpression()) } while self.accept(.comma)
         try self.expect(end, name)
         return terms
     }
 
-    private mutating func container() throws(StatementError) -> Term {
+    private mutating func parseContainer() throws(StatementError) -> Term {
         let token = self.token
         self.advance()
         let shape: Term.Shape
         switch token.kind {
         case .leftParenthesis:
-            let terms = try self.terms(until: .rightParenthesis, "RIGHT_PAREN")
+            let terms = try self.parseTerms(until: .rightParenthesis, "RIGHT_PAREN")
             if terms.count == 1 { return terms[0] }
             shape = .list(terms)
         case .leftBracket:
             shape = .list(
                 self.accept(.rightBracket)
-                    ? [] : try self.terms(until: .rightBracket, "RIGHT_BRACKET")
+                    ? [] : try self.parseTerms(until: .rightBracket, "RIGHT_BRACKET")
             )
         case .leftAngles:
             shape = .bag(
                 self.accept(.rightAngles)
-                    ? [] : try self.terms(until: .rightAngles, "RIGHT_DOUBLE_ANGLE_BRACKET")
+                    ? [] : try self.parseTerms(until: .rightAngles, "RIGHT_DOUBLE_ANGLE_BRACKET")
             )
         default:
             var members: [(key: Term, value: Term)] = []
             if !self.accept(.rightCurly) {
                 repeat {
-                    let key = try self.expression()
+                    let key = try self.parseExpression()
                     try self.expect(.colon, "COLON")
-                    members.append((key, try self.expression()))
+                    members.append((key, try self.parseExpression()))
                 } while self.accept(.comma)
                 try self.expect(.rightCurly, "RIGHT_CURLY")
             }
             shape = .structure(members)
         }
-        return Term(shape: shape, place: token.place)
+        return Term(shape: shape, span: token.span)
     }
 
     private static let aggregates = ["count", "avg", "max", "min", "sum"].map { Array($0.utf8) }
 
     /// A call whose name and opening parenthesis are consumed.
-    private mutating func call(_ token: Token) throws(StatementError) -> Term {
-        try self.enter()
+    private mutating func parseCall(_ token: Token) throws(StatementError) -> Term {
+        try self.increaseDepth()
         defer { self.depth -= 1 }
         let name =
-            token.kind == .quotedName ? self.unquoted(token) : self.word(token)
+            token.kind == .quotedName ? self.unquoted(token) : self.lowercased(token)
         if Self.aggregates.contains(name) {
             guard self.token.kind != .rightParenthesis else {
                 throw self.failure("Aggregate functions are always unary")
@@ -377,17 +376,17 @@ struct SyntaxParser {
             if self.accept(.star) {
                 try self.expect(.rightParenthesis, "RIGHT_PAREN")
             } else {
-                _ = try self.terms(until: .rightParenthesis, "RIGHT_PAREN")
+                _ = try self.parseTerms(until: .rightParenthesis, "RIGHT_PAREN")
             }
-            return Term(shape: .foreign(name), place: token.place)
+            return Term(shape: .unsupported(name), span: token.span)
         }
         guard self.token.kind != .star else {
             throw self.failure("\(String(decoding: name, as: UTF8.self))(*) is not allowed")
         }
         let arguments =
             self.accept(.rightParenthesis)
-            ? [] : try self.terms(until: .rightParenthesis, "RIGHT_PAREN")
-        return Term(shape: .call(name, arguments), place: token.place)
+            ? [] : try self.parseTerms(until: .rightParenthesis, "RIGHT_PAREN")
+        return Term(shape: .call(name, arguments), span: token.span)
     }
 }
 

@@ -1,4 +1,4 @@
-/// A part of a statement as it was written, before anything of it is understood.
+/// A node of the syntax tree, before semantic analysis.
 struct Term: Sendable {
     indirect enum Shape: Sendable {
         /// A text without its quotes.
@@ -10,7 +10,7 @@ struct Term: Sendable {
         case missing
         /// Between backticks.
         case ion
-        /// An attribute, a table: whatever has a name.
+        /// An identifier, such as an attribute or table name.
         case name([UInt8])
         case path(Term, [Step])
         /// The n-th `?`, from 0 on.
@@ -23,14 +23,14 @@ struct Term: Sendable {
         case infix(Operator, Term, Term)
         case between(Term, Term, Term)
         case isType(Term, TypeName)
-        /// The name in small letters.
+        /// A function call, with the name in lower case.
         case call([UInt8], [Term])
-        /// `count(*)`, `cast(…)` and what else the grammar has and the service does not.
-        case foreign([UInt8])
+        /// Valid PartiQL that DynamoDB does not support, such as `count(*)` or `cast(…)`.
+        case unsupported([UInt8])
         case statement(Clauses)
     }
 
-    /// What follows a path's first name.
+    /// A path component after the root name.
     enum Step: Sendable {
         case name([UInt8])
         case element(Term)
@@ -39,8 +39,8 @@ struct Term: Sendable {
     }
 
     var shape: Shape
-    /// The token that stands for it in messages: its first one.
-    var place: Range<Int>
+    /// The source range of the term's first token, for error messages.
+    var span: Range<Int>
 
     var isPath: Bool {
         switch self.shape {
@@ -49,11 +49,11 @@ struct Term: Sendable {
         }
     }
 
-    /// Whether it is a value itself; a call may hold one that it does not give: `size('abc')`.
+    /// Whether the term is a literal or parameter; a call such as `size('abc')` is not.
     var isValue: Bool {
         switch self.shape {
         case .text, .number, .bool, .null, .list, .bag, .structure, .ion, .parameter: true
-        case .missing, .name, .path, .prefix, .infix, .between, .isType, .call, .foreign,
+        case .missing, .name, .path, .prefix, .infix, .between, .isType, .call, .unsupported,
             .statement:
             false
         }
@@ -77,8 +77,8 @@ enum Operator: String, Sendable {
     case modulo = "%"
     case join = "||"
 
-    /// What it says holds or does not.
-    var isOfConditions: Bool {
+    /// Whether the operator is a supported comparison or logical operator.
+    var isBoolean: Bool {
         switch self {
         case .and, .or, .not, .isIn, .equal, .notEqual, .less, .lessOrEqual, .greater,
             .greaterOrEqual:
@@ -88,9 +88,9 @@ enum Operator: String, Sendable {
     }
 }
 
-/// The types that `IS` compares with; the others are those that the service tells to be unknown.
+/// The type named in an `IS` test.
 struct TypeName: Sendable {
-    /// Small letters.
+    /// The name in lower case.
     var word: [UInt8]
 }
 
@@ -98,7 +98,7 @@ struct TypeName: Sendable {
 enum Clauses: Sendable {
     case select(SelectClauses)
     case change(ChangeClauses)
-    /// What the grammar has and the service does not: by the name that it gives it.
+    /// A statement that DynamoDB does not support, with its name in DynamoDB's message.
     case unsupported(String)
 }
 
@@ -108,11 +108,11 @@ struct SelectClauses: Sendable {
     var source: Term
     /// There are more sources than one.
     var isJoin = false
-    /// Something has another name.
+    /// Whether the statement declares an alias.
     var isAliased = false
     var condition: Term?
     var order: [(term: Term, isDescending: Bool)] = []
-    /// The first clause that the service does not have, with where its value begins.
+    /// The first unsupported clause and the source range at which its value begins.
     var unsupported: (name: String, place: Range<Int>)?
 }
 
@@ -135,7 +135,7 @@ struct ChangeClauses: Sendable {
     var returning: Returning?
 }
 
-/// `RETURNING`: which image of an item a write answers with.
+/// The item image that a write's `RETURNING` clause requests.
 public enum Returning: String, Equatable, Sendable {
     case allOld = "ALL OLD *"
     case allNew = "ALL NEW *"

@@ -1,4 +1,4 @@
-/// What a token is; words have their own kinds where the grammar knows them.
+/// The kind of a token; each keyword that the parser uses has its own.
 enum TokenKind: UInt8, Sendable {
     case end, name, quotedName, text, number, parameter, ion
     case leftParenthesis, rightParenthesis, leftBracket, rightBracket, leftCurly, rightCurly
@@ -28,31 +28,31 @@ struct Token: Sendable {
     var start: Int
     var end: Int
 
-    var place: Range<Int> { self.start..<self.end }
+    var span: Range<Int> { self.start..<self.end }
 }
 
-/// The words of PartiQL, which are names only in double quotes.
+/// The keywords of PartiQL, which are valid names only in double quotes.
 ///
-/// Source: measurements of the service, each word in four places (ExtendDB/extenddb, November
-/// 2026); they agree with the open parser of partiql/partiql-lang-kotlin.
-enum Words {
-    /// Nil for a name.
+/// Source: tests of each keyword in four positions against DynamoDB (ExtendDB/extenddb, November
+/// 2026). They agree with the parser of partiql/partiql-lang-kotlin.
+enum PartiQLKeywords {
+    /// Returns a keyword's token kind, or nil for an ordinary name.
     static func kind(of word: ArraySlice<UInt8>) -> TokenKind? {
         guard word.count <= 16 else {
-            return Self.longest.contains { $0.elementsEqual(word.lazy.map(Self.small)) }
+            return Self.longest.contains { $0.elementsEqual(word.lazy.map(Self.lowercased)) }
                 ? .reserved : nil
         }
         return Self.kinds[Self.key(word)]
     }
 
-    private static func small(_ byte: UInt8) -> UInt8 {
+    private static func lowercased(_ byte: UInt8) -> UInt8 {
         byte >= 0x41 && byte <= 0x5A ? byte | 0x20 : byte
     }
 
     /// The word as one number; up to 16 letters fit.
     private static func key(_ word: some Sequence<UInt8>) -> UInt128 {
         var key: UInt128 = 0
-        for byte in word { key = key << 8 | UInt128(Self.small(byte)) }
+        for byte in word { key = key << 8 | UInt128(Self.lowercased(byte)) }
         return key
     }
 

@@ -1,40 +1,40 @@
 public import DataModel
 public import Primitives
 
-/// A stretch of a partition's log, as the vault keeps it: the entries that changed items.
+/// The item-changing entries of a range of a partition's log, as kept in the backup store.
 ///
 /// ```
 /// header bytes u32 | body bytes u32 | header | CRC u32 | body | CRC u32 | all bytes u32
 /// ```
 ///
-/// Files only grow, a block at a time. The length at the end leads to the header of a file's last
-/// block, which says all that a restore must know to plan.
+/// Files are append-only. The trailing length locates the header of a file's last block, which is
+/// all that a restore needs for planning.
 public struct ArchiveBlock: Sendable {
     public struct Header: Equatable, Sendable {
         public var range: KeyRange
-        /// As in ``Archiving``.
+        /// See ``PartitionArchiveState/parents``.
         public var parents: [PartitionID]
         public var start: UInt64
-        /// The block tells of the log's entries behind this one.
+        /// The block covers the log entries after this index.
         public var after: UInt64
         public var last: UInt64
-        /// The highest in its file so far; see ``Archiving/watermark``.
+        /// The highest ``PartitionArchiveState/watermark`` in the file so far.
         public var watermark: WallTime
-        /// The partition closed with the last entry: its heirs' logs go on.
+        /// Whether the last entry closed the partition, so that its children's logs continue it.
         public var isClosing = false
     }
 
-    /// The bytes that tell how long a block is, at its beginning and at its end.
+    /// The sizes of the length fields at the start and end of a block.
     public static let leadBytes = 8
     public static let tailBytes = 4
     private static let checkBytes = 4
-    /// No entry is nearly as long; more is a length that has rotted.
+    /// A length above this is corrupt; no entry comes close.
     private static let bytesMax = 64 << 20
 
     public private(set) var header: Header
     private var body = ByteWriter()
 
-    /// An empty one, which goes on behind a log entry.
+    /// Creates an empty block that starts after a log index.
     public init(of partition: borrowing Partition, after: UInt64, watermark: WallTime) {
         self.header = Header(
             range: partition.range,
@@ -48,10 +48,10 @@ public struct ArchiveBlock: Sendable {
 
     public var bodyBytes: Int { self.body.bytes.count }
 
-    /// Takes the next entry; nil for one of consensus' own.
+    /// Appends the next log entry; `payload` is nil for a Raft-internal entry.
     ///
-    /// - Throws: `corrupt` when it cannot be read.
-    public mutating func take(_ payload: [UInt8]?, at index: UInt64) throws(StoreError) {
+    /// - Throws: `corrupt` if the entry cannot be decoded.
+    public mutating func append(_ payload: [UInt8]?, at index: UInt64) throws(StoreError) {
         precondition(index == self.header.last + 1, "entries are read in order")
         self.header.last = index
         guard let payload else { return }
@@ -62,8 +62,8 @@ public struct ArchiveBlock: Sendable {
         case .archive:
             guard case .archive(.reached(let watermark, _)) = try Command(payload) else { return }
             self.header.watermark = max(self.header.watermark, watermark)
-        case .handover:
-            if case .handover(.closed) = try Command(payload) { self.header.isClosing = true }
+        case .transfer:
+            if case .transfer(.closed) = try Command(payload) { self.header.isClosing = true }
         default: break
         }
     }
@@ -91,7 +91,8 @@ public struct ArchiveBlock: Sendable {
         return writer.bytes
     }
 
-    /// The bytes of a block's head and of all of it, by its ``leadBytes``; nil for nonsense.
+    /// Decodes the head and total lengths from a block's first ``leadBytes``; nil if they are
+    /// invalid.
     public static func lengths(_ lead: [UInt8]) -> (head: Int, whole: Int)? {
         var reader = ByteReader(lead)
         guard let header = try? Int(reader.u32()), let body = try? Int(reader.u32()),
@@ -101,9 +102,9 @@ public struct ArchiveBlock: Sendable {
         return (head, head + body + Self.checkBytes + Self.tailBytes)
     }
 
-    /// Of a block that begins with these bytes; nil unless its head is there, and whole.
+    /// Decodes a block's header, or returns nil if it is truncated or corrupt.
     public static func header(_ bytes: [UInt8]) -> Header? {
-        guard let (head, _) = self.lengths(bytes), self.isWhole(bytes, 0..<head) else { return nil }
+        guard let (head, _) = self.lengths(bytes), self.hasValidChecksum(bytes, in: 0..<head) else { return nil }
         var reader = ByteReader(bytes, in: Self.leadBytes..<head)
         do throws(DecodingError) {
             guard Formats.own.reads(Int(try reader.u16())) else { return nil }
@@ -121,17 +122,17 @@ public struct ArchiveBlock: Sendable {
         }
     }
 
-    /// Nil unless all of it is there, and whole.
+    /// Decodes a block, or returns nil if it is truncated or corrupt.
     public init?(_ bytes: [UInt8]) {
         guard let header = Self.header(bytes), let (head, whole) = Self.lengths(bytes),
-            Self.isWhole(bytes, head..<whole - Self.tailBytes)
+            Self.hasValidChecksum(bytes, in: head..<whole - Self.tailBytes)
         else { return nil }
         self.header = header
         self.body.bytes = Array(bytes[head..<whole - Self.tailBytes - Self.checkBytes])
     }
 
-    /// Whether a stretch ends with the checksum of its other bytes.
-    private static func isWhole(_ bytes: [UInt8], _ range: Range<Int>) -> Bool {
+    /// Whether a byte range ends with the checksum of its preceding bytes.
+    private static func hasValidChecksum(_ bytes: [UInt8], in range: Range<Int>) -> Bool {
         guard range.upperBound <= bytes.count else { return false }
         let checked = range.dropLast(Self.checkBytes)
         var reader = ByteReader(bytes, in: checked.upperBound..<range.upperBound)
@@ -141,40 +142,40 @@ public struct ArchiveBlock: Sendable {
 
     // MARK: Changes
 
-    /// Visits the changes of its entries behind one, in their order.
+    /// Visits the changes of the entries after `index`, in order.
     ///
-    /// - Throws: `corrupt` when one cannot be read.
-    public func changes(after index: UInt64, _ visit: (ArchivedChange) -> Void) throws(StoreError) {
+    /// - Throws: `corrupt` if an entry cannot be decoded.
+    public func forEachChange(after index: UInt64, _ visit: (ArchivedChange) -> Void) throws(StoreError) {
         var reader = ByteReader(self.body.bytes)
         while !reader.isAtEnd {
-            guard let place = try? reader.varint(), let payload = try? reader.block(),
-                let moment = Command.moment(of: payload), place <= .max - self.header.after
+            guard let offset = try? reader.varint(), let payload = try? reader.block(),
+                let restoreTime = Command.restoreTime(of: payload), offset <= .max - self.header.after
             else { throw .corrupt("an archived entry after \(self.header.after)") }
-            guard self.header.after + place > index else { continue }
-            func tell(_ key: ItemKey, _ record: ItemRecord, _ deltas: Deltas) {
-                visit(ArchivedChange(key: key, moment: moment, record: record, deltas: deltas))
+            guard self.header.after + offset > index else { continue }
+            func emit(_ key: ItemKey, _ record: ItemRecord, _ deltas: StatsDelta) {
+                visit(ArchivedChange(key: key, restoreTime: restoreTime, record: record, deltas: deltas))
             }
             switch try Command(payload) {
-            case .write(let write): tell(write.key, write.record, write.deltas)
+            case .write(let write): emit(write.key, write.record, write.deltas)
             case .transaction(let command):
-                for write in command.writes { tell(write.key, write.record, write.deltas) }
+                for write in command.writes { emit(write.key, write.record, write.deltas) }
             case .remoteBatch(let batch):
-                for winner in batch.winners { tell(winner.key, winner.record, winner.deltas) }
+                for winner in batch.winners { emit(winner.key, winner.record, winner.deltas) }
             default: break
             }
         }
     }
 }
 
-/// What became of an item, and from when on that counts.
+/// A new version of an item and the earliest restore time that includes it.
 public struct ArchivedChange: Sendable {
     public let key: ItemKey
-    public let moment: WallTime
+    public let restoreTime: WallTime
     let record: ItemRecord
-    let deltas: Deltas
+    let deltas: StatsDelta
 
     /// Nil for a deletion.
     public var item: Item? { self.record.item }
-    /// By how much it changed the number of items, and their sizes.
+    /// The change in item count and total size.
     public var growth: (items: Int, bytes: Int) { (self.deltas.items, self.deltas.size) }
 }

@@ -1,11 +1,11 @@
 public import Primitives
 
-/// The name of a file of ``ArchiveBlock``s: whose log it has, from where, and who wrote it.
+/// The name of a file of ``ArchiveBlock``s: its partition, starting index and writer's term.
 public struct ArchiveFile: Hashable, Comparable, Sendable {
     public var partition: PartitionID
-    /// Its first block tells of the entries behind this one.
+    /// The file covers the log entries after this index.
     public var after: UInt64
-    /// Of the leader.
+    /// The Raft term of the leader that wrote the file.
     public var term: UInt64
 
     public init(_ partition: PartitionID, after: UInt64, term: UInt64) {
@@ -29,7 +29,7 @@ public struct ArchiveFile: Hashable, Comparable, Sendable {
         guard self.text == text else { return nil }
     }
 
-    public static func < (lhs: Self, rhs: Self) -> Bool {
+    public static func < (_ lhs: Self, _ rhs: Self) -> Bool {
         (lhs.partition, lhs.after, lhs.term) < (rhs.partition, rhs.after, rhs.term)
     }
 }

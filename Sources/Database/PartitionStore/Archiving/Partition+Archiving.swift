@@ -1,16 +1,16 @@
 public import GlobalReplication
 public import Primitives
 
-/// What a partition's leader decides about its archive, and what entries leave there.
+/// The leader's proposals for point-in-time recovery.
 extension Partition {
-    /// What goes into the log for a proposal: with its moment, if it changes what is archived.
+    /// Returns a proposal's log payload, prefixed with a restore time if it changes archived items.
     public mutating func payload(of proposal: Proposal, _ clocks: borrowing Clocks) -> [UInt8] {
         guard self.pending.archiving.id != nil, !proposal.changes.isEmpty,
             Command.changesItems(proposal.payload)
         else { return proposal.payload }
         let decidedAt = self.bug == .partsCountApart ? nil : proposal.decidedAt
-        let moment = self.pending.archiving.issue(now: clocks.exact, decidedAt: decidedAt)
-        return Command.dated(proposal.payload, moment)
+        let restoreTime = self.pending.archiving.nextRestoreTime(now: clocks.unskewed, decidedAt: decidedAt)
+        return Command.prefixed(proposal.payload, restoreTime: restoreTime)
     }
 
     /// Returns the proposal with an earlier restore time, which never precedes that of the last.
@@ -26,61 +26,58 @@ extension Partition {
         Proposal(payload: Command.archive(command).encoded, archive: command)
     }
 
-    /// The command that makes the archive the one that a version of the catalog has; nil when it
-    /// is, or will be.
+    /// Returns a proposal to switch to the catalog's archive, or nil if none is needed.
     public func proposal(archive wanted: UInt64?, catalog: UInt64, _ clocks: Clocks) -> Proposal? {
         precondition(self.isLeading, "only a leader decides")
         let present = self.pending.archiving
         guard present.id != wanted, catalog >= present.catalog else { return nil }
-        // Heirs get theirs from their parents, and those begin none once they are closed.
+        // Children inherit the archive from their parents, and closed parents start none.
         let id = self.pending.stage == .open ? wanted : nil
         guard self.pending.stage != .inheriting, id != present.id else { return nil }
-        return self.proposal(.switched(id, catalog: catalog, at: clocks.exact))
+        return self.proposal(.switched(id, catalog: catalog, at: clocks.unskewed))
     }
 
-    /// How far the watermark can be raised now, by a leader that has been one since an instant.
+    /// Returns the highest watermark that is safe now.
     ///
-    /// A transaction that has marks here may have been decided at any moment since they were set.
-    /// The instants of another leader's marks may be from before the machine was started, and how
-    /// old one is from before it slept the monotonic clock does not tell.
+    /// A transaction may have committed at any time since it placed its intents, so the watermark
+    /// stays below the oldest intent. It does not advance if an intent's age is unknown: the
+    /// monotonic clock cannot date one from an earlier leader or from before the machine slept.
     public func nextWatermark(_ clocks: Clocks, leadingSince: Instant) -> WallTime {
         let present = self.pending.archiving.watermark
         guard self.pending.stage == .open else { return present }
-        let first = max(leadingSince, clocks.hybrid.exactSince)
+        let first = max(leadingSince, clocks.hybrid.unskewedSince)
         var age: Nanoseconds = 0
-        for prepared in self.pending.marks.transactions where self.bug != .watermarkPassesMarks {
+        for prepared in self.pending.intents.transactions where self.bug != .watermarkPassesMarks {
             guard (first...max(first, clocks.now)).contains(prepared.since) else {
                 return present
             }
             age = max(age, clocks.now.since(prepared.since) + 1)
         }
-        let now = clocks.exact.nanoseconds
+        let now = clocks.unskewed.nanoseconds
         return max(present, WallTime(nanoseconds: now - min(now, age)))
     }
 
-    /// The entry behind which the vault still needs the log; nil when it needs none of it.
+    /// The index after which the backup store still needs the log, or nil if it needs none.
     public var unarchivedAfter: UInt64? {
         guard self.archiving.id != nil else { return nil }
         let cursor = self.archiving.cursor
-        return cursor < self.handover?.closedAt ?? .max ? cursor : nil
+        return cursor < self.transfer?.closedAt ?? .max ? cursor : nil
     }
 }
 
-/// A partition as a copy of its node's store has it.
-public struct CopiedPartition: Equatable, Sendable {
+/// A partition's metadata in a checkpoint of its node's store.
+public struct CheckpointedPartition: Equatable, Sendable {
     public var id: PartitionID
     public var range: KeyRange
     /// Its items are as of this log entry.
     public var index: UInt64
     public var itemCount: UInt64
     public var sizeBytes: UInt64
-    public var archiving: Archiving
+    public var archiving: PartitionArchiveState
 
-    /// Nil unless the store has all its keys, and it is archived.
-    ///
-    /// - Throws: what the store answered.
+    /// Reads the metadata, or returns nil unless the partition is open and archived.
     public init?(_ id: PartitionID, in store: any ReadableStore) throws(StoreError) {
-        let stage = try store.get(.meta, PartitionKeys.meta(id, .succession))?.first
+        let stage = try store.get(.meta, PartitionKeys.meta(id, .repartition))?.first
         guard stage == nil || stage == Partition.Stage.open.rawValue,
             var core = try store.get(.meta, PartitionKeys.meta(id, .core)).map({ ByteReader($0) }),
             let record = try store.get(.meta, PartitionKeys.meta(id, .archiving))
@@ -89,7 +86,7 @@ public struct CopiedPartition: Equatable, Sendable {
             var reader = ByteReader(record)
             self.id = id
             self.range = try KeyRange(from: &reader)
-            self.archiving = try Archiving(from: &reader)
+            self.archiving = try PartitionArchiveState(from: &reader)
             self.index = try core.varint()
             self.itemCount = try core.varint()
             self.sizeBytes = try core.varint()
@@ -114,6 +111,6 @@ public struct CopiedPartition: Equatable, Sendable {
         self.index = try reader.varint()
         self.itemCount = try reader.varint()
         self.sizeBytes = try reader.varint()
-        self.archiving = try Archiving(from: &reader)
+        self.archiving = try PartitionArchiveState(from: &reader)
     }
 }

@@ -14,9 +14,9 @@ public struct LoggedChange: Sendable {
     /// Whether a backfill, a load or a split copied a version that existed before.
     private(set) var isCopy = false
     private(set) var isRemoval = false
-    let deltas: Deltas
-    let index: IndexPart?
-    let stream: StreamPart?
+    let deltas: StatsDelta
+    let index: IndexWriteInfo?
+    let stream: StreamWriteInfo?
 
     /// Returns the changes in the payload of a log entry, in order.
     ///
@@ -36,7 +36,7 @@ public struct LoggedChange: Sendable {
         case .inherited(let command):
             return command.entries.compactMap { copy in
                 guard let record = copy.record else { return nil }
-                let version = RemoteCommand.Winner(
+                let version = RemoteBatchCommand.Winner(
                     key: copy.key,
                     deltas: copy.deltas,
                     record: record
@@ -47,8 +47,8 @@ public struct LoggedChange: Sendable {
         }
     }
 
-    private init(_ write: WriteCommand, _ entry: UInt64, _ place: Int) {
-        self.position = StreamPosition(entry: entry, place: place)
+    private init(_ write: WriteCommand, _ entry: UInt64, _ offset: Int) {
+        self.position = StreamPosition(entry: entry, offset: offset)
         (self.key, self.record, self.deltas) = (write.key, write.record, write.deltas)
         (self.index, self.stream) = (write.index, write.stream)
         (self.committedAt, self.isRemoval) = (write.committedAt, write.isRemoval)
@@ -60,8 +60,8 @@ public struct LoggedChange: Sendable {
         self.totals = (before, write.totals)
     }
 
-    private init(_ winner: RemoteCommand.Winner, _ entry: UInt64, _ place: Int, isCopy: Bool) {
-        self.position = StreamPosition(entry: entry, place: place)
+    private init(_ winner: RemoteBatchCommand.Winner, _ entry: UInt64, _ offset: Int, isCopy: Bool) {
+        self.position = StreamPosition(entry: entry, offset: offset)
         (self.key, self.record, self.deltas) = (winner.key, winner.record, winner.deltas)
         (self.index, self.stream, self.isCopy) = (winner.index, winner.stream, isCopy)
     }
@@ -82,7 +82,7 @@ public struct LoggedChange: Sendable {
     public var isStreamed: Bool { self.stream?.event != nil }
 
     /// Whether the change adds, rewrites or removes an entry of a global index.
-    public func changes(_ index: IndexDefinition) -> Bool {
+    public func affects(_ index: IndexDefinition) -> Bool {
         [self.index?.former, self.record.item].contains { item in
             item.flatMap { index.formerKey(of: $0, at: self.key) } != nil
         }

@@ -24,7 +24,7 @@ public struct PastChange: Sendable {
             var before = latest[change.key]
             latest[change.key] = change.isRemoval ? nil : change.record
             guard !change.isCopy else { return nil }
-            time = max(time, change.record.stamp.time)
+            time = max(time, change.record.timestamp.time)
             if change.deltas.items == (change.record.isTombstone ? 0 : 1) {
                 if before?.isTombstone == false { before = nil }
             } else {

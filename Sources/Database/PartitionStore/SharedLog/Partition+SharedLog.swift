@@ -1,7 +1,7 @@
 import GlobalReplication
 public import Primitives
 
-/// What commands about the shared log leave in the store.
+/// Applies shared log commands to the store.
 extension Partition {
     public func proposal(_ command: SharedLogCommand) -> Proposal {
         Proposal(payload: Command.sharedLog(command).encoded)
@@ -13,7 +13,7 @@ extension Partition {
         case .opened(let id, let catalog):
             self.dropSharedLog(store)
             self.sharedLog = SharedLog(stage: .open, id: id, catalog: catalog)
-            // Tombstones from before must be older than what follows them.
+            // New entries must have later timestamps than any existing tombstone.
             self.sharedLog.latest = self.newest.time
         case .voted(let term, let vote): (self.sharedLog.term, self.sharedLog.vote) = (term, vote)
         case .appended(let first, let entries, let latest):
@@ -26,11 +26,11 @@ extension Partition {
                 self.sharedLog.last = .init(index: index, term: entry.term)
             }
             self.sharedLog.latest = max(self.sharedLog.latest, latest)
-        case .passed(let applied, let base):
+        case .advanced(let applied, let base):
             self.dropSharedEntries(self.sharedLog.base.index + 1..<base.index + 1, store)
             (self.sharedLog.applied, self.sharedLog.base) = (applied, base)
         case .ended(let index): (self.sharedLog.stage, self.sharedLog.applied) = (.ended, index)
-        case .named(let region, let index):
+        case .survivorChosen(let region, let index):
             (self.sharedLog.survivor, self.sharedLog.applied) = (region, index)
         case .closed(let catalog):
             self.dropSharedLog(store)
@@ -38,7 +38,7 @@ extension Partition {
         }
     }
 
-    /// One by one: many deletions of ranges slow every read of the store down.
+    /// Deletes entries one by one, because many range tombstones slow down all reads.
     private func dropSharedEntries(_ indexes: Range<UInt64>, _ store: any Store) {
         for index in indexes { store.delete(.meta, PartitionKeys.sharedEntry(self.id, index)) }
     }
@@ -51,9 +51,9 @@ extension Partition {
 }
 
 extension SharedLog {
-    /// The stored entries of a partition's shared log, until they are so many bytes.
+    /// Reads a range of a partition's shared log, stopping once it reaches `bytesMax`.
     ///
-    /// - Throws: what the store answered; `corrupt` for an entry that cannot be read.
+    /// - Throws: a store error, or `corrupt` if an entry cannot be decoded.
     public static func entries(
         _ indexes: ClosedRange<UInt64>,
         of partition: PartitionID,

@@ -1,7 +1,7 @@
 import Primitives
 
 extension SharedLog {
-    /// Since format 16, beside the stage: a survivor follows.
+    /// The flag in the stage byte that marks a following survivor, since format 16.
     private static let hasSurvivor: UInt8 = 0x80
 
     func encode(into writer: inout ByteWriter) {
@@ -65,7 +65,7 @@ extension SharedLogCommand {
             writer.varint(UInt64(entries.count))
             for entry in entries { entry.encode(into: &writer) }
             writer.u64(latest)
-        case .passed(let applied, let base):
+        case .advanced(let applied, let base):
             writer.u8(4)
             writer.varint(applied)
             writer.position(base)
@@ -75,7 +75,7 @@ extension SharedLogCommand {
         case .closed(let catalog):
             writer.u8(6)
             writer.varint(catalog)
-        case .named(let region, let index):
+        case .survivorChosen(let region, let index):
             writer.u8(7)
             writer.u8(region.rank)
             writer.varint(index)
@@ -91,10 +91,10 @@ extension SharedLogCommand {
             var entries: [SharedLog.Entry] = []
             for _ in 0..<(try reader.count()) { entries.append(try .init(from: &reader)) }
             self = .appended(from: first, entries, latest: try reader.u64())
-        case 4: self = .passed(applied: try reader.varint(), base: try reader.position())
+        case 4: self = .advanced(applied: try reader.varint(), base: try reader.position())
         case 5: self = .ended(at: try reader.varint())
         case 6: self = .closed(catalog: try reader.varint())
-        case 7: self = .named(survivor: RegionID(try reader.u8()), at: try reader.varint())
+        case 7: self = .survivorChosen(survivor: RegionID(try reader.u8()), at: try reader.varint())
         default: throw DecodingError(offset: reader.offset)
         }
     }

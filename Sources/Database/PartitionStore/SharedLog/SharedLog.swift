@@ -1,16 +1,17 @@
 public import Primitives
 
-/// What a partition of a strong table has on record of the log that it shares with other regions.
+/// One region's persistent Raft state for the cross-region log of a strong table's partition.
 ///
-/// The partition's own log is the disk of its region's voter: whichever replica leads next goes on
-/// from here.
+/// The partition's regional log serves as this voter's disk, so any new regional leader can resume
+/// from it.
 public struct SharedLog: Equatable, Sendable {
     public enum Stage: UInt8, Sendable {
-        /// The partition has none, and its leader decides writes.
+        /// There is no shared log, and the regional leader evaluates writes.
         case closed
-        /// Items change by its entries alone.
+        /// Items change only through shared log entries.
         case open
-        /// Its last entry with any effect is applied; the region still votes, for the others' sake.
+        /// The last effective entry is applied; the region still votes so that the others can
+        /// finish.
         case ended
     }
 
@@ -36,37 +37,38 @@ public struct SharedLog: Equatable, Sendable {
     }
 
     public internal(set) var stage = Stage.closed
-    /// Tells the log from others that the table had before.
+    /// Distinguishes this log from the table's earlier ones.
     public internal(set) var id: UInt64 = 0
-    /// The catalog by which it was opened or closed: a leader with an older one changes nothing.
+    /// The catalog version that opened or closed the log; older versions are ignored.
     public internal(set) var catalog: UInt64 = 0
     public internal(set) var term: UInt64 = 0
     public internal(set) var vote: RegionID?
-    /// The entry before the first that is kept, and the last.
+    /// The position just before the first retained entry.
     public internal(set) var base = Position(index: 0, term: 0)
     public internal(set) var last = Position(index: 0, term: 0)
-    /// Entries up to here are applied, and perhaps more.
+    /// A lower bound on the applied index.
     public internal(set) var applied: UInt64 = 0
-    /// No entry that it ever had has a later time.
+    /// An upper bound on the time of every entry ever appended.
     public internal(set) var latest: UInt64 = 0
     /// The time of the last write that changed an item.
     ///
-    /// Times rise along the log, so this tells exactly which writes behind `applied` are in.
+    /// Times increase along the log, so this identifies exactly which writes after `applied` took
+    /// effect.
     public internal(set) var written: UInt64 = 0
-    /// The region that is to keep the table for itself; only a table's first partition says so.
+    /// The region chosen to keep the table alone; set only in the table's first partition.
     public internal(set) var survivor: RegionID?
 }
 
-/// What a partition's leader puts on record of the shared log.
+/// A regional log command that persists shared log state.
 public enum SharedLogCommand: Equatable, Sendable {
     case opened(id: UInt64, catalog: UInt64)
     case voted(term: UInt64, RegionID?)
-    /// Entries in the place of all from an index on.
+    /// Replaces all entries from an index onward.
     case appended(from: UInt64, [SharedLog.Entry], latest: UInt64)
-    /// So far it is applied, and from there on it is kept.
-    case passed(applied: UInt64, base: SharedLog.Position)
+    /// Advances the applied index and truncates the log through `base`.
+    case advanced(applied: UInt64, base: SharedLog.Position)
     case ended(at: UInt64)
     case closed(catalog: UInt64)
-    /// The entry at this index has named who keeps the table; since format 16.
-    case named(survivor: RegionID, at: UInt64)
+    /// Records the surviving region chosen by the entry at this index; since format 16.
+    case survivorChosen(survivor: RegionID, at: UInt64)
 }

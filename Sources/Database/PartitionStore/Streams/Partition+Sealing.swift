@@ -1,16 +1,16 @@
 import GlobalReplication
 import Primitives
 
-/// What becomes of a partition whose table was deleted while somebody may still read its streams.
+/// Seals the partitions of a deleted table whose streams remain readable.
 extension Partition {
-    /// The table was deleted: nothing stays but the shards, and what consensus goes on with.
+    /// Deletes everything except the stream state and the Raft position.
     mutating func seal(_ store: any Store) {
         let end = PartitionKeys.end(self.id)
-        for space in [Space.item, .ledger, .index, .transaction] {
+        for space in [StoreSpace.item, .ledger, .index, .transaction] {
             store.deleteRange(space, from: PartitionKeys.prefix(self.id), to: end)
         }
         self.dropSharedLog(store)
-        store.deleteRange(.meta, from: self.coreKey, to: PartitionKeys.foreign(self.id))
+        store.deleteRange(.meta, from: self.coreKey, to: PartitionKeys.groupRecord(self.id))
         var rest = Partition(
             id: self.id,
             descriptor: self.descriptor,
@@ -18,7 +18,7 @@ extension Partition {
             region: self.region
         )
         rest.appliedIndex = self.appliedIndex
-        rest.settled.index = self.settled.index
+        rest.storeCursor.index = self.storeCursor.index
         rest.newest = self.newest
         rest.streams = self.streams
         rest.readers = self.readers
@@ -28,10 +28,10 @@ extension Partition {
         rest.pending.streamedAt = self.pending.streamedAt
         rest.bug = self.bug
         rest.recorder = self.recorder
-        // One that was closed stays so: heirs may serve by now.
+        // A closed partition stays closed, because its children may already serve.
         rest.stage = self.stage
         rest.pending.stage = self.pending.stage
-        rest.dirty = [.readers, .succession]
+        rest.dirty = [.readers, .repartition]
         self = rest
     }
 }

@@ -2,17 +2,17 @@ import DataModel
 public import GlobalReplication
 public import Primitives
 
-/// What a partition's leader decides about the shards of its streams, and what changes leave there.
+/// Produces stream data for writes and manages the partition's shards.
 extension Partition {
     // MARK: Changes
 
-    /// What the open shard will tell of a change.
-    func streamPart(
+    /// Returns the stream data to log with a write while `shard` is open.
+    func streamInfo(
         in shard: StreamShard,
         replacing old: ItemRecord?,
         by new: ItemRecord,
         _ clocks: Clocks
-    ) -> StreamPart {
+    ) -> StreamWriteInfo {
         let event: StreamEvent?
         switch (old?.isTombstone ?? true, new.isTombstone) {
         case (true, true): event = nil
@@ -22,16 +22,17 @@ extension Partition {
             event = old?.hasSameImage(as: new) == true ? nil : .modify
         }
         let showsFormer = event != nil && event != .insert && shard.images.contains(.old)
-        return StreamPart(
+        return StreamWriteInfo(
             event: event,
-            // Clocks may be set back, also by another leader's being behind.
+            // Keep record times monotonic even if the clock is set back or a new leader's is
+            // behind.
             at: max(clocks.wall, self.pending.streamedAt),
-            former: showsFormer ? old.map { FormerImage($0, before: new) } : nil
+            former: showsFormer ? old.map { OldImageDiff($0, before: new) } : nil
         )
     }
 
-    /// A change was applied while a shard was open.
-    mutating func noteStreamed(_ part: StreamPart, _ key: ItemKey, _ record: ItemRecord) {
+    /// Updates the stream's size and last record time for an applied write.
+    mutating func recordStreamed(_ part: StreamWriteInfo, _ key: ItemKey, _ record: ItemRecord) {
         self.streamed.bytes += UInt64(WriteCommand.size(key, record))
         self.streamed.bytes += UInt64(part.former?.size ?? 0)
         self.streamed.at = part.at
@@ -39,8 +40,8 @@ extension Partition {
 
     // MARK: Shards
 
-    /// Which stream is to show a table's changes from now on.
-    public struct WantedStream: Equatable, Sendable {
+    /// The stream that should record a table's changes from now on.
+    public struct DesiredStream: Equatable, Sendable {
         public var id: StreamID
         public var images: StreamImages
 
@@ -50,24 +51,24 @@ extension Partition {
         }
     }
 
-    /// When a shard gives way to the next, and for how long it is kept after that.
+    /// The limits for shard rollover and retention.
     public struct ShardLimits: Equatable, Sendable {
-        /// The service closes shards after about four hours.
+        /// DynamoDB closes shards after about four hours.
         public var ageMax: Nanoseconds = 4 * 3_600_000_000_000
         public var keptFor: Nanoseconds = 24 * 3_600_000_000_000
-        /// Of all shards of one partition together.
+        /// The limit for all shards of one partition together.
         public var bytesMax: UInt64 = 256 << 20
 
         public init() {}
     }
 
-    /// The command that makes the shards what they are to be; nil when they are, or will be.
+    /// Returns a proposal to open, close or trim shards, or nil if none is needed.
     ///
-    /// `wanted` is the stream that a version of the catalog has; one that is older than the last
-    /// that had a say is only late. `seals` says that the table was deleted. The open shard gives
-    /// way at once if the entry `rolls` has opened it.
+    /// `desired` is the stream in catalog version `catalog`, and is ignored if a newer version has
+    /// been seen. `seals` means that the table was deleted. The open shard rolls over at once if it
+    /// started at the index `rolls`.
     public func streamProposal(
-        _ wanted: WantedStream?,
+        _ desired: DesiredStream?,
         catalog: UInt64,
         seals: Bool = false,
         rolls: UInt64? = nil,
@@ -78,22 +79,22 @@ extension Partition {
         let shards = self.pending.streams
         let isToSeal = seals && !shards.isSealed
         guard self.pending.stage != .inheriting else { return nil }
-        let wanted = seals || shards.isSealed || self.pending.stage == .closed ? nil : wanted
-        guard wanted != nil || !shards.all.isEmpty || isToSeal else { return nil }
+        let desired = seals || shards.isSealed || self.pending.stage == .closed ? nil : desired
+        guard desired != nil || !shards.all.isEmpty || isToSeal else { return nil }
         var command = StreamCommand(at: clocks.wall, catalog: max(catalog, shards.catalog))
         let open = shards.open
-        let isWanted = open?.stream == wanted?.id && open?.images == wanted?.images
+        let isWanted = open?.stream == desired?.id && open?.images == desired?.images
         command.seals = isToSeal
         if isToSeal {
             command.closes = open != nil
         } else if !isWanted, catalog >= shards.catalog {
             command.closes = open != nil
-            command.opening = wanted.map { .init(stream: $0.id, images: $0.images) }
+            command.opening = desired.map { .init(stream: $0.id, images: $0.images) }
         } else if let open, open.start == rolls || self.isFull(open, limits, clocks.wall) {
             command.closes = true
             command.opening = .init(stream: open.stream, images: open.images)
         }
-        self.forget(&command, shards, limits)
+        self.trimShards(&command, shards, limits)
         guard command.closes || command.opening != nil || command.keptFrom > 0 || isToSeal else {
             return nil
         }
@@ -102,12 +103,12 @@ extension Partition {
 
     private func isFull(_ shard: StreamShard, _ limits: ShardLimits, _ now: WallTime) -> Bool {
         let age = now.nanoseconds - min(now.nanoseconds, shard.openedAt.nanoseconds)
-        // A quarter, so that what is forgotten is never more than that.
+        // Roll over at a quarter of the limit, so that trimming one shard drops only that much.
         return age >= limits.ageMax || self.bytes(since: shard) >= limits.bytesMax / 4
     }
 
-    /// Shards that are too old go, and the oldest of those that are too much.
-    private func forget(
+    /// Trims expired shards, and the oldest closed shards while the size limit is exceeded.
+    private func trimShards(
         _ command: inout StreamCommand,
         _ shards: StreamShards,
         _ limits: ShardLimits
@@ -122,15 +123,15 @@ extension Partition {
         }
     }
 
-    /// What was written into a shard and all that followed it.
+    /// Returns the bytes written to a shard and all later ones.
     private func bytes(since shard: StreamShard) -> UInt64 {
         self.streamed.bytes - min(self.streamed.bytes, shard.bytesBefore)
     }
 
-    /// What the shards take that are kept.
+    /// The total size of the retained shards.
     public var shardBytes: UInt64 { self.streams.all.first.map(self.bytes) ?? 0 }
 
-    /// What those of one stream take.
+    /// Returns the total size of one stream's shards.
     public func shardBytes(of stream: StreamID) -> UInt64 {
         let shards = self.streams.all
         guard let first = shards.firstIndex(where: { $0.stream == stream }) else { return 0 }
@@ -138,6 +139,6 @@ extension Partition {
         return self.bytes(since: shards[first]) - (next.map(self.bytes) ?? 0)
     }
 
-    /// The first log entry that a stream may still be asked for; nil without streams.
+    /// The first log index that stream readers may still request, or nil without shards.
     public var streamedFrom: UInt64? { self.streams.all.first?.start }
 }

@@ -2,33 +2,33 @@ public import DataModel
 public import GlobalReplication
 public import Primitives
 
-/// Where a change stands in a partition's log: the entry, and the change's place in it.
+/// A change's position in a partition's log: the entry's index and the offset within it.
 ///
-/// Any leader gives the same, since all have the same log.
+/// It is the same on every replica.
 public struct StreamPosition: Hashable, Comparable, Sendable {
     public var number: UInt64
 
-    private static let placeBits: UInt64 = 24
+    private static let offsetBits: UInt64 = 24
 
     public init(number: UInt64) { self.number = number }
 
-    /// In front of an entry's first change.
-    public init(entry index: UInt64, place: Int = 0) {
-        self.number = index << Self.placeBits | UInt64(place)
+    /// Creates the position of a change, by default the entry's first.
+    public init(entry index: UInt64, offset: Int = 0) {
+        self.number = index << Self.offsetBits | UInt64(offset)
     }
 
-    public var entry: UInt64 { self.number >> Self.placeBits }
+    public var entry: UInt64 { self.number >> Self.offsetBits }
     public var next: StreamPosition { StreamPosition(number: self.number + 1) }
 
-    public static func < (lhs: Self, rhs: Self) -> Bool { lhs.number < rhs.number }
+    public static func < (_ lhs: Self, _ rhs: Self) -> Bool { lhs.number < rhs.number }
 }
 
-/// A change as a stream tells it.
+/// One item change in a stream.
 public struct StreamRecord: Equatable, Sendable {
     public var position: StreamPosition
     public var event: StreamEvent
     public var key: ItemKey
-    public var stamp: Stamp
+    public var timestamp: HybridTimestamp
     public var at: WallTime
     public var isExpiry: Bool
     /// The item before, where the shard shows former images.
@@ -36,7 +36,7 @@ public struct StreamRecord: Equatable, Sendable {
     /// The item after; nil for a removal.
     public var current: Item?
 
-    /// About what it takes, for whoever reads many.
+    /// The approximate size, for limiting reads.
     public var size: Int {
         64 + self.key.bytes.count + (self.former?.bytes.count ?? 0)
             + (self.current?.bytes.count ?? 0)
@@ -51,19 +51,19 @@ public struct StreamRecord: Equatable, Sendable {
     ) throws(StoreError) -> [StreamRecord] {
         guard Command.changesItems(payload) else { return [] }
         var records: [StreamRecord] = []
-        func tell(
+        func emit(
             _ key: ItemKey,
             _ record: ItemRecord,
-            _ part: StreamPart?,
-            _ place: Int
+            _ part: StreamWriteInfo?,
+            _ offset: Int
         ) throws(StoreError) {
             guard let part, let event = part.event else { return }
             records.append(
                 StreamRecord(
-                    position: StreamPosition(entry: index, place: place),
+                    position: StreamPosition(entry: index, offset: offset),
                     event: event,
                     key: key,
-                    stamp: record.stamp,
+                    timestamp: record.timestamp,
                     at: part.at,
                     isExpiry: part.isExpiry,
                     former: try part.former?.item(before: record),
@@ -72,14 +72,14 @@ public struct StreamRecord: Equatable, Sendable {
             )
         }
         switch try Command(payload) {
-        case .write(let write): try tell(write.key, write.record, write.stream, 0)
+        case .write(let write): try emit(write.key, write.record, write.stream, 0)
         case .transaction(let command):
-            for (place, write) in command.writes.enumerated() {
-                try tell(write.key, write.record, write.stream, place)
+            for (offset, write) in command.writes.enumerated() {
+                try emit(write.key, write.record, write.stream, offset)
             }
         case .remoteBatch(let batch):
-            for (place, winner) in batch.winners.enumerated() {
-                try tell(winner.key, winner.record, winner.stream, place)
+            for (offset, winner) in batch.winners.enumerated() {
+                try emit(winner.key, winner.record, winner.stream, offset)
             }
         default: break
         }

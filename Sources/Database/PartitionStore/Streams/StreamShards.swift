@@ -6,45 +6,46 @@ public struct StreamID: Hashable, Comparable, Sendable {
 
     public init(_ enabledAt: WallTime) { self.enabledAt = enabledAt }
 
-    public static func < (lhs: Self, rhs: Self) -> Bool { lhs.enabledAt < rhs.enabledAt }
+    public static func < (_ lhs: Self, _ rhs: Self) -> Bool { lhs.enabledAt < rhs.enabledAt }
 }
 
-/// A stretch of a partition's log that a stream shows.
+/// A range of a partition's log that is readable as part of a stream.
 public struct StreamShard: Equatable, Sendable {
     public let stream: StreamID
     public let images: StreamImages
     /// Rises from shard to shard: consumers list them in this order.
     public let openedAt: WallTime
-    /// In the order of their keys; at least one.
-    public let strands: [ShardStrand]
+    /// One or more sub-shards, in key order.
+    public let subShards: [SubShard]
     /// See ``StreamShards/offset``.
     public let offset: UInt64
-    /// The log entry that opened it; its changes come behind that.
+    /// The log index that opened the shard; its changes follow it.
     public let start: UInt64
     /// The log entry that closed it, and when; nil while changes come in.
     public internal(set) var end: UInt64?
     public internal(set) var closedAt: WallTime?
-    /// No shard of the partition had anything before.
+    /// Whether no stream data or ancestor partition precedes this shard.
     public var isFirst: Bool { self.bytesBefore == 0 && self.offset == 0 }
 
-    /// The number that consumers know a place by: it rises from a parent to its children.
+    /// Returns a position's sequence number, which increases from parent to child partitions.
     public func sequence(of position: StreamPosition) -> UInt64 {
         position.number + StreamPosition(entry: self.offset).number
     }
 
-    /// The way back; a number of an ancestor stands before every entry.
+    /// Returns the position of a sequence number; an ancestor's number maps to the start of the
+    /// log.
     public func position(of sequence: UInt64) -> StreamPosition {
         StreamPosition(number: sequence - min(sequence, StreamPosition(entry: self.offset).number))
     }
 
-    /// What the partition had written into shards when this one was opened, in bytes.
+    /// The bytes that the partition had written to shards before this one opened.
     let bytesBefore: UInt64
 
     public func encode(into writer: inout ByteWriter) {
         writer.u64(self.stream.enabledAt.nanoseconds)
         writer.u8(self.images.rawValue)
         writer.u64(self.openedAt.nanoseconds)
-        writer.list(self.strands) { $1.encode(into: &$0) }
+        writer.list(self.subShards) { $1.encode(into: &$0) }
         writer.varint(self.offset)
         writer.varint(self.start)
         writer.varint(self.bytesBefore)
@@ -60,11 +61,11 @@ extension StreamShard {
         self.stream = StreamID(try reader.time())
         self.images = StreamImages(rawValue: try reader.u8())
         self.openedAt = try reader.time()
-        let strands = try reader.list(ShardStrand.init(from:))
-        guard (1...ShardStrand.countMax).contains(strands.count) else {
+        let subShards = try reader.list(SubShard.init(from:))
+        guard (1...SubShard.countMax).contains(subShards.count) else {
             throw DecodingError(offset: reader.offset)
         }
-        self.strands = strands
+        self.subShards = subShards
         self.offset = try reader.varint()
         self.start = try reader.varint()
         self.bytesBefore = try reader.varint()
@@ -75,8 +76,7 @@ extension StreamShard {
 
 }
 
-/// What an entry does to a partition's shards: it closes the open one, opens another, forgets old
-/// ones; each if it says so.
+/// A log command that closes the open shard, opens another or trims old ones, in any combination.
 struct StreamCommand: Equatable, Sendable {
     struct Opening: Equatable, Sendable {
         var stream: StreamID
@@ -84,13 +84,13 @@ struct StreamCommand: Equatable, Sendable {
     }
 
     var at: WallTime
-    /// The catalog that wanted it so: an older copy of it changes nothing any more.
+    /// The catalog version behind this command; older versions are ignored afterwards.
     var catalog: UInt64
     var closes = false
     var opening: Opening?
-    /// Shards that begin before this entry are forgotten.
+    /// Closed shards that start before this index are trimmed.
     var keptFrom: UInt64 = 0
-    /// Some of them although their time is not over: others need the room.
+    /// Whether the size limit forces trimming before the retention period ends.
     var isEarly = false
     /// The table was deleted: no change follows, and no item is left.
     var seals = false
@@ -128,20 +128,21 @@ extension StreamCommand {
     }
 }
 
-/// The shards of a partition: which stretches of its log are streams that somebody may read.
+/// The ranges of a partition's log that are readable as stream shards.
 ///
-/// Part of the partition's replicated state, so that whoever decides a write knows without doubt
-/// what a stream will want to tell of it. At most one shard is open, and it is the last.
+/// This is replicated state, so the leader knows exactly which stream data each write must carry.
+/// Only the last shard can be open.
 public struct StreamShards: Equatable, Sendable {
     /// Ascending.
     public private(set) var all: [StreamShard] = []
-    /// The newest catalog that had a say.
+    /// The newest catalog version that changed the shards.
     public private(set) var catalog: UInt64 = 0
     /// The table was deleted, and these are all that is left of the partition.
     public private(set) var isSealed = false
-    /// When a shard was last forgotten before its time, because others needed the room.
+    /// The last time that the size limit forced a shard to be trimmed early.
     public private(set) var shortenedAt: WallTime?
-    /// The log entries of the partition's ancestors: with its own they count on along a key's way.
+    /// The length of the ancestors' logs, added to indexes so that a key's sequence numbers keep
+    /// increasing.
     public private(set) var offset: UInt64 = 0
 
     public var open: StreamShard? { self.all.last.flatMap { $0.end == nil ? $0 : nil } }
@@ -150,15 +151,15 @@ public struct StreamShards: Equatable, Sendable {
     /// ``Bug/streamForgottenByLeader``: as if a later catalog had wanted none.
     static let unopened = StreamShards(catalog: .max)
 
-    /// Follows a command at its log entry, when so many bytes had been written into shards.
-    mutating func follow(_ command: StreamCommand, at index: UInt64, bytes: UInt64) {
+    /// Applies a command at `index`; `bytes` is the total written to shards so far.
+    mutating func apply(_ command: StreamCommand, at index: UInt64, bytes: UInt64) {
         self.catalog = max(self.catalog, command.catalog)
-        // Their names count milliseconds, and sort.
-        let least = self.all.last.map { $0.openedAt(strand: $0.strands.count).nanoseconds } ?? 0
+        // Shard names have millisecond resolution and must sort in opening order.
+        let least = self.all.last.map { $0.openedAt(subShard: $0.subShards.count).nanoseconds } ?? 0
         let now = WallTime(nanoseconds: max(command.at.nanoseconds, least))
         if command.seals { self.isSealed = true }
         if command.isEarly { self.shortenedAt = command.at }
-        // Another one takes the place of whatever is open.
+        // Opening a shard closes the previous one.
         if command.closes || command.opening != nil, self.open != nil {
             self.all[self.all.count - 1].end = index
             self.all[self.all.count - 1].closedAt = now
@@ -170,7 +171,7 @@ public struct StreamShards: Equatable, Sendable {
                     stream: opening.stream,
                     images: opening.images,
                     openedAt: now,
-                    strands: former?.children(in: .whole, of: nil) ?? [ShardStrand(keys: .whole)],
+                    subShards: former?.children(in: .whole, of: nil) ?? [SubShard(keys: .whole)],
                     offset: self.offset,
                     start: index,
                     bytesBefore: bytes
@@ -180,23 +181,23 @@ public struct StreamShards: Equatable, Sendable {
         self.all.removeAll { $0.end != nil && $0.start < command.keptFrom }
     }
 
-    /// Opens the first shard of an heir, like that of one of its parents.
-    mutating func open(
-        like parent: StreamShard,
-        _ strands: [ShardStrand],
+    /// Opens a child partition's first shard, for the stream of a parent's shard.
+    mutating func openChild(
+        of parent: StreamShard,
+        _ subShards: [SubShard],
         at time: WallTime,
         _ index: UInt64
     ) {
-        var strands = strands
-        while strands.count > ShardStrand.countMax {
-            let second = strands.remove(at: 1)
-            strands[0].keys = strands[0].keys.joined(with: second.keys) ?? strands[0].keys
+        var subShards = subShards
+        while subShards.count > SubShard.countMax {
+            let second = subShards.remove(at: 1)
+            subShards[0].keys = subShards[0].keys.joined(with: second.keys) ?? subShards[0].keys
         }
         let child = StreamShard(
             stream: parent.stream,
             images: parent.images,
             openedAt: time,
-            strands: strands,
+            subShards: subShards,
             offset: self.offset,
             start: index,
             bytesBefore: 0

@@ -5,208 +5,207 @@ public import Primitives
 /// The part of a transaction that falls to one partition.
 public struct TransactionShare: Sendable {
     public var transaction: TransactionTag
-    /// The partition whose log decides.
+    /// The partition whose log records the commit or abort.
     public var home: PartitionID
-    /// At home only.
+    /// The idempotency token, present only in the home partition's share.
     public var token: TokenUse?
-    /// All the transaction does is here: one log entry is enough.
-    public var isWhole: Bool
+    /// Whether the share is the entire transaction, which can then commit in one log entry.
+    public var isSinglePartition: Bool
     public var actions: [WriteRequest]
 
     public init(
         _ transaction: TransactionTag,
         home: PartitionID,
         token: TokenUse?,
-        isWhole: Bool,
+        isSinglePartition: Bool,
         actions: [WriteRequest]
     ) {
         self.transaction = transaction
         self.home = home
         self.token = token
-        self.isWhole = isWhole
+        self.isSinglePartition = isSinglePartition
         self.actions = actions
     }
 }
 
-/// What a leader found about one action.
+/// The result of evaluating one action of a transaction.
 public enum ActionVerdict: Equatable, Sendable {
-    case possible(WriteOutcome)
-    case conditionFailed(item: Item?, stamp: Stamp?)
-    case impossible(WriteError)
+    case accepted(WriteOutcome)
+    case conditionFailed(item: Item?, timestamp: HybridTimestamp?)
+    case rejected(WriteError)
 }
 
-/// What a leader decided about a transaction's share.
-public enum ShareEvaluated: Sendable {
-    /// Propose these, in order; the share is prepared, or all is done, once the last is applied.
+/// The leader's decision on a transaction's share.
+public enum PrepareEvaluation: Sendable {
+    /// The proposals to append in order; the share is prepared or committed once the last is
+    /// applied.
     case proposals([Proposal], [WriteOutcome])
-    /// Something stands against it. Answer once `dependsOn` is applied, if it is given.
-    case refused([ActionVerdict], dependsOn: UInt64?)
+    /// At least one action failed; respond once `dependsOn`, if any, is applied.
+    case rejected([ActionVerdict], dependsOn: UInt64?)
     /// The token was used before.
-    case used(TokenRecord, isRunning: Bool)
-    /// The transaction was given up before this share came.
+    case tokenUsed(TokenRecord, isRunning: Bool)
+    /// The transaction was aborted before this share arrived.
     case cancelled
-    /// Too much for one log entry: it has to be prepared first.
+    /// The transaction exceeds one log entry and must use two-phase commit.
     case tooLarge
 }
 
 extension Partition {
-    /// Decides whether a transaction can do what it wants here.
+    /// Evaluates this partition's share of a transaction.
     ///
-    /// Every action is looked at, whatever became of those before it. If all are possible, the keys
-    /// are marked, or, where the partition has the whole of the transaction, it is carried out.
-    ///
-    /// - Throws: what the store answered.
+    /// Every action is evaluated, even after one fails. If all succeed, the keys get write intents,
+    /// or a single-partition transaction commits directly.
     public func evaluate(
         _ share: TransactionShare,
         _ clocks: inout Clocks,
         _ store: any Store
-    ) throws(StoreError) -> ShareEvaluated {
+    ) throws(StoreError) -> PrepareEvaluation {
         if share.home == self.id {
-            if let token = share.token, let record = try self.use(of: token.token, store) {
+            if let token = share.token, let record = try self.tokenRecord(for: token.token, store) {
                 let isRunning = record.readUnits == nil
-                // A use that came to nothing leaves its record, and no marks.
+                // An aborted transaction leaves its token record but no intents.
                 let counts =
                     isRunning
-                    ? self.pending.marks[record.transaction] != nil
-                    : !record.at.isOld(clocks)
-                if counts { return .used(record, isRunning: isRunning) }
+                    ? self.pending.intents[record.transaction] != nil
+                    : !record.at.isExpired(clocks)
+                if counts { return .tokenUsed(record, isRunning: isRunning) }
             }
-            // Somebody else's marks were old, and asked here.
+            // Recovery of another partition's old intents may have aborted the transaction.
             guard try self.decision(on: share.transaction.id, store) == nil else {
                 return .cancelled
             }
         }
         var collections: [[UInt8]: UInt64] = [:]
-        var judged: [Judged] = []
+        var planned: [WritePlan] = []
         var verdicts: [ActionVerdict] = []
         var dependsOn: UInt64?
         for action in share.actions {
             do throws(WriteError) {
-                switch try self.judge(action, of: share, &collections, clocks, store) {
-                case .possible(let found):
+                switch try self.planAction(action, of: share, &collections, clocks, store) {
+                case .accepted(let found):
                     if let index = found.dependsOn { dependsOn = max(dependsOn ?? 0, index) }
-                    judged.append(found)
-                    verdicts.append(.possible(found.outcome))
-                case .conditionFailed(let item, let stamp, let index):
+                    planned.append(found)
+                    verdicts.append(.accepted(found.outcome))
+                case .conditionFailed(let item, let timestamp, let index):
                     if let index { dependsOn = max(dependsOn ?? 0, index) }
-                    verdicts.append(.conditionFailed(item: item, stamp: stamp))
-                case .impossible(let error, let index):
+                    verdicts.append(.conditionFailed(item: item, timestamp: timestamp))
+                case .rejected(let error, let index):
                     dependsOn = max(dependsOn ?? 0, index)
-                    verdicts.append(.impossible(error))
+                    verdicts.append(.rejected(error))
                 }
             } catch {
                 if case .store(let failure) = error { throw failure }
-                if let index = self.entry(behind: error, action.key) {
+                if let index = self.pendingIndex(causing: error, for: action.key) {
                     dependsOn = max(dependsOn ?? 0, index)
                 }
-                verdicts.append(.impossible(error))
+                verdicts.append(.rejected(error))
             }
         }
-        guard judged.count == share.actions.count else {
-            return .refused(verdicts, dependsOn: dependsOn)
+        guard planned.count == share.actions.count else {
+            return .rejected(verdicts, dependsOn: dependsOn)
         }
-        return share.isWhole
-            ? try self.whole(share, judged, &clocks, store)
-            : self.prepared(share, judged, clocks)
+        return share.isSinglePartition
+            ? try self.commitOnePhase(share, planned, &clocks, store)
+            : self.prepareIntents(share, planned, clocks)
     }
 
-    /// Holds one action against the latest state, and against what other transactions hold.
-    private func judge(
+    /// Checks one action against the latest state and other transactions' intents.
+    private func planAction(
         _ action: WriteRequest,
         of share: TransactionShare,
         _ collections: inout [[UInt8]: UInt64],
         _ clocks: Clocks,
         _ store: any Store
-    ) throws(WriteError) -> Judgement {
-        if let mark = self.pending.marks[action.key], mark.transaction.id != share.transaction.id {
-            throw .held(by: mark.transaction.id)
+    ) throws(WriteError) -> PlanResult {
+        if let intent = self.pending.intents[action.key], intent.transaction.id != share.transaction.id {
+            throw .held(by: intent.transaction.id)
         }
-        let judgement = try self.judge(action, store)
-        guard case .possible(var judged) = judgement, judged.changesItem, !action.isCheck else {
-            return judgement
+        let result = try self.planWrite(action, store)
+        guard case .accepted(var planned) = result, planned.changesItem, !action.isCheck else {
+            return result
         }
-        if let replaced = judged.replaced {
-            // With wall stamps a write can be late from the start: the others would go without it.
+        if let replaced = planned.replaced {
+            // With wall-clock timestamps this write could lose while the others commit.
             var ahead = clocks
-            ahead.hybrid.observe(replaced.stamp)
-            guard ahead.issue() > replaced.stamp else { throw .outrun }
+            ahead.hybrid.observe(replaced.timestamp)
+            guard ahead.nextTimestamp() > replaced.timestamp else { throw .writeTooOld }
         }
-        guard !self.descriptor.locals.isEmpty else { return .possible(judged) }
+        guard !self.descriptor.locals.isEmpty else { return .accepted(planned) }
         let record = ItemRecord(
             key: action.key,
             version: VersionVector(.zero),
-            image: judged.new?.item.bytes,
-            size: judged.new?.size ?? 0
+            image: planned.new?.item.bytes,
+            size: planned.new?.size ?? 0
         )
-        let part = try self.checkedIndexPart(
+        let part = try self.checkedIndexInfo(
             action.key,
-            judged.replaced,
-            self.kept(record),
-            &judged.outcome,
+            planned.replaced,
+            self.recordToStore(record),
+            &planned.outcome,
             pending: collections,
             store
         )
         if let bytes = part?.collection { collections[action.key.partitionPrefix] = bytes }
-        return .possible(judged)
+        return .accepted(planned)
     }
 
-    /// Marks every key, in as many entries as that takes.
-    private func prepared(
+    /// Proposes an intent for every key, in as many log entries as needed.
+    private func prepareIntents(
         _ share: TransactionShare,
-        _ judged: [Judged],
+        _ planned: [WritePlan],
         _ clocks: Clocks
-    ) -> ShareEvaluated {
+    ) -> PrepareEvaluation {
         var command = TransactionCommand()
-        if let note = self.note(of: share, readUnits: nil, clocks) { command.notes.append(note) }
+        if let tokenWrite = self.tokenWrite(of: share, readUnits: nil, clocks) { command.records.append(tokenWrite) }
         var proposals: [Proposal] = []
         var bytes = 0
         var total = 0
-        for (action, judged) in zip(share.actions, judged) {
+        for (action, planned) in zip(share.actions, planned) {
             let isUnneeded = self.bug == .absentKeyUnprotected && action.isCheck
-            if isUnneeded, judged.replaced == nil { continue }
-            let mark = Mark(
+            if isUnneeded, planned.replaced == nil { continue }
+            let intent = WriteIntent(
                 transaction: share.transaction,
                 home: share.home,
                 since: clocks.now,
-                judged: judged.replaced?.version,
-                change: judged.change(action)
+                readVersion: planned.replaced?.version,
+                change: planned.intentChange(for: action)
             )
-            command.marked.append(.init(key: action.key, mark: mark))
-            bytes += mark.size
-            total += mark.size
+            command.addedIntents.append(.init(key: action.key, intent: intent))
+            bytes += intent.size
+            total += intent.size
             guard bytes > TransactionLimits.entryBytes else { continue }
             proposals.append(command.proposal)
             command = TransactionCommand()
             bytes = 0
         }
-        if !command.marked.isEmpty || proposals.isEmpty { proposals.append(command.proposal) }
-        func refused(_ error: WriteError) -> ShareEvaluated {
-            .refused(share.actions.map { _ in .impossible(error) }, dependsOn: nil)
+        if !command.addedIntents.isEmpty || proposals.isEmpty { proposals.append(command.proposal) }
+        func refused(_ error: WriteError) -> PrepareEvaluation {
+            .rejected(share.actions.map { _ in .rejected(error) }, dependsOn: nil)
         }
         guard total <= TransactionLimits.shareBytes else { return refused(.shareTooLarge) }
-        guard self.pending.marks.bytes + total <= Marks.bytesMax else {
-            return refused(.tooManyMarks)
+        guard self.pending.intents.bytes + total <= WriteIntents.bytesMax else {
+            return refused(.tooManyIntents)
         }
-        return .proposals(proposals, judged.map(\.outcome))
+        return .proposals(proposals, planned.map(\.outcome))
     }
 
-    /// Carries all of a transaction out in one entry.
-    private func whole(
+    /// Commits a single-partition transaction in one log entry.
+    private func commitOnePhase(
         _ share: TransactionShare,
-        _ judged: [Judged],
+        _ planned: [WritePlan],
         _ clocks: inout Clocks,
         _ store: any Store
-    ) throws(StoreError) -> ShareEvaluated {
-        var changes = Changes(after: self.pending.totals)
+    ) throws(StoreError) -> PrepareEvaluation {
+        var changes = TransactionCommandBuilder(after: self.pending.totals)
         var outcomes: [WriteOutcome] = []
-        let writes = zip(share.actions, judged).count { !$0.isCheck && $1.changesItem }
+        let writes = zip(share.actions, planned).count { !$0.isCheck && $1.changesItem }
         let transaction = TransactionTag(share.transaction.id, writes: UInt8(clamping: writes))
-        for (action, judged) in zip(share.actions, judged) {
-            var outcome = judged.outcome
+        for (action, planned) in zip(share.actions, planned) {
+            var outcome = planned.outcome
             if !action.isCheck {
-                outcome.stamp = try self.add(
-                    Change(action.key, judged.new, judged: judged.replaced?.version),
-                    replacing: judged.replaced,
+                outcome.timestamp = try self.addWrite(
+                    TransactionItemChange(action.key, planned.new, readVersion: planned.replaced?.version),
+                    replacing: planned.replaced,
                     transaction,
                     to: &changes,
                     &clocks,
@@ -217,29 +216,29 @@ extension Partition {
         }
         guard changes.bytes <= TransactionLimits.entryBytes else { return .tooLarge }
         let units = outcomes.map(\.readUnits)
-        if let note = self.note(of: share, readUnits: units, clocks) {
-            changes.command.notes.append(note)
+        if let tokenWrite = self.tokenWrite(of: share, readUnits: units, clocks) {
+            changes.command.records.append(tokenWrite)
         }
         return .proposals([changes.takeProposal()], outcomes)
     }
 
-    private func note(
+    private func tokenWrite(
         of share: TransactionShare,
         readUnits: [Int]?,
         _ clocks: Clocks
-    ) -> TransactionCommand.Note? {
+    ) -> TransactionCommand.RecordUpdate? {
         share.token.map {
-            self.note(of: $0, by: share.transaction.id, readUnits: readUnits, clocks)
+            self.tokenWrite(of: $0, by: share.transaction.id, readUnits: readUnits, clocks)
         }
     }
 
-    /// The record of a token's use.
-    func note(
+    /// Returns the write that records a token's use.
+    func tokenWrite(
         of use: TokenUse,
         by transaction: TransactionID,
         readUnits: [Int]?,
         _ clocks: Clocks
-    ) -> TransactionCommand.Note {
+    ) -> TransactionCommand.RecordUpdate {
         let record = TokenRecord(
             fingerprint: use.fingerprint,
             transaction: transaction,
@@ -258,12 +257,12 @@ extension WriteRequest {
 }
 
 extension WriteOutcome {
-    /// What reading the larger of the two images takes in a transaction.
+    /// The capacity for a transactional read of the larger image.
     public var readUnits: Int { 2 * max(1, (max(self.oldSize, self.newSize) + 4_095) / 4_096) }
 }
 
-extension Partition.Judged {
-    fileprivate func change(_ action: WriteRequest) -> Mark.Change {
+extension Partition.WritePlan {
+    fileprivate func intentChange(for action: WriteRequest) -> WriteIntent.Change {
         if action.isCheck || !self.changesItem { return .none }
         guard let new = self.new else { return .delete }
         return .put(new.item.bytes, size: new.size)

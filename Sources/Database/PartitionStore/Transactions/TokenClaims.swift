@@ -1,40 +1,39 @@
 public import GlobalReplication
 public import Primitives
 
-/// Tokens of transactions that are under way, at the leader of the partition that knows where they
-/// were used.
+/// The idempotency tokens of in-flight transactions, held by the leader of the tokens' partition.
 ///
-/// What was decided is on record. This is for requests that come at the same moment with one token
-/// and different parameters: the first claims it, and the others are refused. A new leader does
-/// not know of former claims.
+/// Stored records cover finished transactions. Claims cover concurrent requests with one token but
+/// different parameters: the first claims it and the others are rejected. Claims do not survive a
+/// leader change.
 struct TokenClaims: Sendable {
     /// Longer than a transaction may take; a claim lasts up to twice as long.
-    static let patience: Nanoseconds = .seconds(30)
-    /// Beyond them tokens are not claimed.
+    static let timeout: Nanoseconds = .seconds(30)
+    /// The number of recent claims beyond which new ones are not tracked.
     static let entriesMax = 65_536
-    /// Beyond them a claim is not given back.
+    /// A claim with this many claimants is never released, and only expires.
     static let claimantsMax = 64
 
     private struct Claim {
         var fingerprint: UInt64
-        /// Whoever made the same request, by the time of its transaction.
+        /// The start times of the transactions that made the same request.
         var claimants: [UInt64]
     }
 
-    /// Uses that are to be put on record: many with one log entry, as each would cost a transaction
-    /// half as much again.
-    private(set) var notes: [(use: TokenUse, transaction: TransactionID)] = []
-    /// Beyond them uses are not put on record.
-    static let notesMax = 16_384
+    /// The token uses waiting to be logged in one batch; an entry each would add half to a
+    /// transaction's cost.
+    private(set) var queuedUses: [(use: TokenUse, transaction: TransactionID)] = []
+    /// The queue length beyond which uses are dropped.
+    static let queuedUsesMax = 16_384
 
     private var recent: [[UInt8]: Claim] = [:]
-    /// They are forgotten when the recent ones are as old.
+    /// The previous generation of claims, dropped at the next rotation.
     private var former: [[UInt8]: Claim] = [:]
     private var agesAt = Instant.zero
 
-    /// - Returns: the fingerprint of the request that has the token, this one's or another's.
+    /// Claims a token if it is free, and returns the fingerprint of the request that holds it.
     mutating func claim(_ use: TokenUse, by transaction: TransactionID, now: Instant) -> UInt64 {
-        self.forgetOld(now: now)
+        self.expire(now: now)
         var claim =
             self.recent[use.token] ?? self.former[use.token]
             ?? Claim(fingerprint: use.fingerprint, claimants: [])
@@ -46,7 +45,7 @@ struct TokenClaims: Sendable {
         return use.fingerprint
     }
 
-    /// The request did not happen: when nobody else made it, the token may be used for another.
+    /// Releases a failed request's claim, freeing the token if no other claimant remains.
     mutating func release(_ use: TokenUse, by transaction: TransactionID) {
         guard var claim = self.recent[use.token] ?? self.former[use.token],
             claim.fingerprint == use.fingerprint, claim.claimants.count < Self.claimantsMax
@@ -56,71 +55,68 @@ struct TokenClaims: Sendable {
         self.recent[use.token] = claim.claimants.isEmpty ? nil : claim
     }
 
-    mutating func note(_ use: TokenUse, by transaction: TransactionID) {
-        if self.notes.count < Self.notesMax { self.notes.append((use, transaction)) }
+    mutating func queueTokenUse(_ use: TokenUse, by transaction: TransactionID) {
+        if self.queuedUses.count < Self.queuedUsesMax { self.queuedUses.append((use, transaction)) }
     }
 
-    mutating func noted(_ count: Int) { self.notes.removeFirst(count) }
+    mutating func dequeueTokenUses(_ count: Int) { self.queuedUses.removeFirst(count) }
 
-    mutating func forgetOld(now: Instant) {
+    mutating func expire(now: Instant) {
         guard self.agesAt <= now else { return }
-        self.former = now.since(self.agesAt) < Self.patience ? self.recent : [:]
+        self.former = now.since(self.agesAt) < Self.timeout ? self.recent : [:]
         self.recent = [:]
-        self.agesAt = now + Self.patience
+        self.agesAt = now + Self.timeout
     }
 }
 
 extension Partition {
-    /// Whose a token is: of a request that is on record, or of the first that claims it.
+    /// Claims a token unless a recorded or concurrent request holds it.
     ///
-    /// - Returns: the fingerprint of that request, which may be the one that asks.
-    /// - Throws: what the store answered.
-    public mutating func claim(
+    /// - Returns: the holder's fingerprint, which may be the caller's own.
+    public mutating func claimToken(
         _ use: TokenUse,
         by transaction: TransactionID,
         _ clocks: Clocks,
         _ store: any Store
     ) throws(StoreError) -> UInt64 {
         precondition(self.isLeading, "only a leader gives tokens")
-        // What is under way is nobody's business but of the same items.
-        if let known = try self.use(of: use.token, store), known.readUnits != nil,
-            !known.at.isOld(clocks)
+        // The record of an in-flight transaction matters only to requests for the same items.
+        if let known = try self.tokenRecord(for: use.token, store), known.readUnits != nil,
+            !known.at.isExpired(clocks)
         {
             return known.fingerprint
         }
         return self.pending.tokenClaims.claim(use, by: transaction, now: clocks.now)
     }
 
-    /// A transaction used the token: requests with other items look here.
-    public mutating func note(_ use: TokenUse, by transaction: TransactionID) {
-        self.pending.tokenClaims.note(use, by: transaction)
+    /// Queues a token's use for recording, so that requests with other items can detect reuse.
+    public mutating func queueTokenUse(_ use: TokenUse, by transaction: TransactionID) {
+        self.pending.tokenClaims.queueTokenUse(use, by: transaction)
     }
 
-    /// The command that puts such uses on record, but for those that are; nil when there are none.
-    ///
-    /// - Returns: how many it stands for, too.
-    /// - Throws: what the store answered.
-    public func proposalOfNotes(
+    /// Returns a proposal for the queued uses that are not yet recorded, and the number of uses
+    /// examined.
+    public func tokenUseProposal(
         _ clocks: Clocks,
         _ store: any Store
     ) throws(StoreError) -> (count: Int, proposal: Proposal?) {
         var command = TransactionCommand()
-        let notes = self.pending.tokenClaims.notes.prefix(1_024)
-        for (use, id) in notes where try self.use(of: use.token, store)?.transaction != id {
-            command.notes.append(self.note(of: use, by: id, readUnits: [], clocks))
+        let uses = self.pending.tokenClaims.queuedUses.prefix(1_024)
+        for (use, id) in uses where try self.tokenRecord(for: use.token, store)?.transaction != id {
+            command.records.append(self.tokenWrite(of: use, by: id, readUnits: [], clocks))
         }
-        return (notes.count, command.notes.isEmpty ? nil : command.proposal)
+        return (uses.count, command.records.isEmpty ? nil : command.proposal)
     }
 
-    /// So many are in the log, or were already.
-    public mutating func noted(_ count: Int) { self.pending.tokenClaims.noted(count) }
+    /// Removes the first `count` queued uses, which are now in the log.
+    public mutating func dequeueTokenUses(_ count: Int) { self.pending.tokenClaims.dequeueTokenUses(count) }
 
-    public mutating func forgetOldClaims(now: Instant) {
-        self.pending.tokenClaims.forgetOld(now: now)
+    public mutating func expireTokenClaims(now: Instant) {
+        self.pending.tokenClaims.expire(now: now)
     }
 
-    /// The request that claimed the token did not happen.
-    public mutating func release(_ use: TokenUse, by transaction: TransactionID) {
+    /// Releases the claim of a request that did not commit.
+    public mutating func releaseToken(_ use: TokenUse, by transaction: TransactionID) {
         self.pending.tokenClaims.release(use, by: transaction)
     }
 }

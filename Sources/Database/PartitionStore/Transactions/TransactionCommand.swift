@@ -2,47 +2,47 @@ import DataModel
 import GlobalReplication
 import Primitives
 
-/// What one log entry does for transactions.
+/// A log entry for one step of a transaction.
 ///
-/// An entry that prepares marks keys. One that commits writes what was marked and lifts the marks;
-/// one that cancels only lifts them. A transaction that has all its items in one partition is a
-/// single entry that writes. With the decision goes what is put on record of it.
+/// A prepare adds write intents, a commit replaces them with writes, and an abort only removes
+/// them. A single-partition transaction is one entry of writes. The deciding entry also stores the
+/// decision record.
 struct TransactionCommand: Equatable, Sendable {
-    struct Marked: Equatable, Sendable {
+    struct KeyedIntent: Equatable, Sendable {
         var key: ItemKey
-        var mark: Mark
+        var intent: WriteIntent
     }
 
-    /// A record about a transaction or a token, under its key in ``Space/transaction``.
-    struct Note: Equatable, Sendable {
+    /// A put or delete of a decision or token record in ``StoreSpace/transaction``.
+    struct RecordUpdate: Equatable, Sendable {
         var key: [UInt8]
-        /// Nil removes it.
+        /// The new value, or nil to delete the record.
         var value: [UInt8]?
     }
 
-    var marked: [Marked] = []
-    var lifted: [ItemKey] = []
+    var addedIntents: [KeyedIntent] = []
+    var removedIntents: [ItemKey] = []
     var writes: [WriteCommand] = []
-    /// Other regions' versions that came in between, or that won.
+    /// The conflicts with versions that were replicated between prepare and commit.
     var conflicts: [ConflictRecord] = []
-    var notes: [Note] = []
+    var records: [RecordUpdate] = []
 
     func encode(into writer: inout ByteWriter) {
-        writer.varint(UInt64(self.marked.count))
-        for marked in self.marked {
-            writer.block(marked.key.bytes)
-            marked.mark.encode(into: &writer)
+        writer.varint(UInt64(self.addedIntents.count))
+        for added in self.addedIntents {
+            writer.block(added.key.bytes)
+            added.intent.encode(into: &writer)
         }
-        writer.varint(UInt64(self.lifted.count))
-        for key in self.lifted { writer.block(key.bytes) }
+        writer.varint(UInt64(self.removedIntents.count))
+        for key in self.removedIntents { writer.block(key.bytes) }
         writer.varint(UInt64(self.writes.count))
         for write in self.writes { writer.block(write.encoded) }
         writer.varint(UInt64(self.conflicts.count))
         for conflict in self.conflicts { conflict.encode(into: &writer) }
-        writer.varint(UInt64(self.notes.count))
-        for note in self.notes {
-            writer.block(note.key)
-            writer.optional(note.value) { $0.block($1) }
+        writer.varint(UInt64(self.records.count))
+        for record in self.records {
+            writer.block(record.key)
+            writer.optional(record.value) { $0.block($1) }
         }
     }
 
@@ -51,9 +51,9 @@ struct TransactionCommand: Equatable, Sendable {
     init(from reader: inout ByteReader) throws(DecodingError) {
         for _ in 0..<(try reader.count()) {
             let key = try reader.itemKey()
-            self.marked.append(Marked(key: key, mark: try Mark(from: &reader)))
+            self.addedIntents.append(KeyedIntent(key: key, intent: try WriteIntent(from: &reader)))
         }
-        for _ in 0..<(try reader.count()) { self.lifted.append(try reader.itemKey()) }
+        for _ in 0..<(try reader.count()) { self.removedIntents.append(try reader.itemKey()) }
         for _ in 0..<(try reader.count()) {
             var write = ByteReader(try reader.block())
             guard let kind = Command.Kind(rawValue: try write.u8()),
@@ -66,7 +66,7 @@ struct TransactionCommand: Equatable, Sendable {
         }
         for _ in 0..<(try reader.count()) {
             let key = try reader.block()
-            self.notes.append(Note(key: key, value: try reader.optionalBlock()))
+            self.records.append(RecordUpdate(key: key, value: try reader.optionalBlock()))
         }
     }
 
@@ -77,7 +77,7 @@ struct TransactionCommand: Equatable, Sendable {
             changes: self.writes.map { .init(key: $0.key, record: $0.isRemoval ? nil : $0.record) },
             totals: self.writes.last?.totals,
             streamedAt: self.writes.last?.stream?.at,
-            collections: self.writes.compactMap { Proposal.Collection($0.key, $0.index) },
+            collections: self.writes.compactMap { Proposal.CollectionSize($0.key, $0.index) },
             transaction: self
         )
     }
@@ -90,45 +90,45 @@ extension Partition {
         _ store: any Store
     ) throws(StoreError) {
         for write in command.writes { try self.apply(write, at: index, store) }
-        for conflict in command.conflicts { self.enter(conflict, store) }
-        for key in command.lifted {
-            guard self.marks[key] != nil else { throw .corrupt("a missing write intent") }
-            store.delete(.transaction, PartitionKeys.mark(self.id, key))
+        for conflict in command.conflicts { self.appendConflict(conflict, store) }
+        for key in command.removedIntents {
+            guard self.intents[key] != nil else { throw .corrupt("a missing write intent") }
+            store.delete(.transaction, PartitionKeys.intent(self.id, key))
         }
-        for marked in command.marked {
-            var writer = ByteWriter(reserving: marked.mark.size)
-            marked.mark.encode(into: &writer)
-            store.put(.transaction, PartitionKeys.mark(self.id, marked.key), writer.bytes)
+        for added in command.addedIntents {
+            var writer = ByteWriter(reserving: added.intent.size)
+            added.intent.encode(into: &writer)
+            store.put(.transaction, PartitionKeys.intent(self.id, added.key), writer.bytes)
         }
-        for note in command.notes {
-            let isToken = note.key.starts(with: PartitionKeys.tokens(self.id))
+        for record in command.records {
+            let isToken = record.key.starts(with: PartitionKeys.tokens(self.id))
             if isToken, self.bug == .tokenForgotten { continue }
-            if let value = note.value {
-                store.put(.transaction, note.key, value)
+            if let value = record.value {
+                store.put(.transaction, record.key, value)
             } else {
-                store.delete(.transaction, note.key)
+                store.delete(.transaction, record.key)
             }
         }
-        self.marks.follow(command)
+        self.intents.apply(command)
     }
 
-    /// Reads the marks back that a store holds.
-    mutating func restoreMarks(_ store: any Store) throws(StoreError) {
-        let start = PartitionKeys.marks(self.id)
-        var found: [(ItemKey, Mark)] = []
+    /// Loads the partition's write intents from the store.
+    mutating func restoreIntents(_ store: any Store) throws(StoreError) {
+        let start = PartitionKeys.intents(self.id)
+        var found: [(ItemKey, WriteIntent)] = []
         let end = PartitionKeys.decisions(self.id)
-        try store.each(.transaction, from: start, to: end) { (key, value) throws(StoreError) in
+        try store.forEach(.transaction, from: start, to: end) { (key, value) throws(StoreError) in
             var reader = ByteReader(Array(value))
-            guard let mark = try? Mark(from: &reader) else {
+            guard let intent = try? WriteIntent(from: &reader) else {
                 throw .corrupt("a write intent of partition \(self.id.number)")
             }
-            found.append((ItemKey(trusted: Array(key.dropFirst(start.count))), mark))
+            found.append((ItemKey(trusted: Array(key.dropFirst(start.count))), intent))
             return true
         }
-        // In the order in which they were set: of one transaction, by key.
+        // Restore them in creation order, and by key within a transaction.
         found.sort {
             ($0.1.since, $0.1.transaction.id, $0.0) < ($1.1.since, $1.1.transaction.id, $1.0)
         }
-        for (key, mark) in found { self.marks.set(key, mark) }
+        for (key, intent) in found { self.intents.set(key, intent) }
     }
 }

@@ -2,25 +2,25 @@ import DataModel
 public import GlobalReplication
 public import Primitives
 
-/// When something was put on record, by both clocks.
+/// A record's creation time on both the wall clock and the monotonic clock.
 ///
-/// It is old when neither says otherwise: the wall clock may be set, and the monotonic one begins
-/// anew with the machine and stands while that sleeps.
+/// A record expires only if neither clock shows it as recent. The wall clock can be set, and the
+/// monotonic clock resets on reboot and stops during sleep.
 public struct RecordedAt: Equatable, Sendable {
     public var wall: WallTime
     public var instant: Instant
 
     public init(_ clocks: Clocks) {
-        self.wall = clocks.exact
+        self.wall = clocks.unskewed
         self.instant = clocks.now
     }
 
     /// Clients may use a token again after ten minutes.
-    public func isOld(_ clocks: Clocks) -> Bool {
-        let memory = TransactionLimits.memory
-        let isYoung = clocks.now >= self.instant && clocks.now.since(self.instant) < memory
-        let wall = clocks.exact.nanoseconds
-        return !isYoung && (wall < self.wall.nanoseconds || wall - self.wall.nanoseconds >= memory)
+    public func isExpired(_ clocks: Clocks) -> Bool {
+        let retention = TransactionLimits.retention
+        let isYoung = clocks.now >= self.instant && clocks.now.since(self.instant) < retention
+        let wall = clocks.unskewed.nanoseconds
+        return !isYoung && (wall < self.wall.nanoseconds || wall - self.wall.nanoseconds >= retention)
     }
 
     func encode(into writer: inout ByteWriter) {
@@ -34,10 +34,10 @@ public struct RecordedAt: Equatable, Sendable {
     }
 }
 
-/// What became of a transaction, in the log of its home partition: the first decision there stands.
+/// A transaction's outcome in its home partition's log, where the first decision is final.
 public struct TransactionDecision: Equatable, Sendable {
     public var isCommitted: Bool
-    /// Other partitions with marks of it, which learn of the decision.
+    /// The other partitions that hold intents and must learn the decision.
     public var others: [PartitionID] = []
     /// How many items it changed.
     public var writes: UInt8 = 0
@@ -72,7 +72,7 @@ extension TransactionDecision {
     }
 }
 
-/// The token of a client's request, and what tells the request from others under that token.
+/// A request's idempotency token and the fingerprint of its parameters.
 public struct TokenUse: Equatable, Sendable {
     public var token: [UInt8]
     /// A hash of all parameters.
@@ -83,19 +83,21 @@ public struct TokenUse: Equatable, Sendable {
         self.fingerprint = fingerprint
     }
 
-    /// The partition that has this place of a table knows who used the token.
-    public var place: UInt64 { XXHash64.hash(self.token) }
+    /// The hash that selects the table partition that tracks this token.
+    public var placementHash: UInt64 { XXHash64.hash(self.token) }
 
-    /// The same for the same request; see ``TransactionID/isTwin(of:)``.
-    public var kind: UInt64 { XXHash64.hash(self.token, seed: self.fingerprint) }
+    /// A hash that is equal for identical requests; see ``TransactionID/isSameRequest(as:)``.
+    public var requestHash: UInt64 { XXHash64.hash(self.token, seed: self.fingerprint) }
 }
 
-/// What is remembered of a token that was used.
+/// The stored record of a used idempotency token.
 public struct TokenRecord: Equatable, Sendable {
     public var fingerprint: UInt64
     public var transaction: TransactionID
-    /// What reading each action's item would take, which is what a repetition is billed; nil while
-    /// the transaction is under way, and in copies that only tell of the token's use.
+    /// The read units per action that a retry is billed.
+    ///
+    /// It is nil while the transaction is in flight, and empty in a copy that only records the
+    /// token's use.
     public var readUnits: [Int]?
     public var at: RecordedAt
 
@@ -141,17 +143,17 @@ public struct TokenRecord: Equatable, Sendable {
     }
 }
 
-/// The records of a partition in ``Space/transaction``, by the byte behind its number.
+/// The keys in ``StoreSpace/transaction``, whose kind is the byte after the partition number.
 extension PartitionKeys {
-    static func marks(_ partition: PartitionID) -> [UInt8] { self.prefix(partition) + [1] }
+    static func intents(_ partition: PartitionID) -> [UInt8] { self.prefix(partition) + [1] }
     static func decisions(_ partition: PartitionID) -> [UInt8] { self.prefix(partition) + [2] }
     static func tokens(_ partition: PartitionID) -> [UInt8] { self.prefix(partition) + [3] }
 
-    static func mark(_ partition: PartitionID, _ key: ItemKey) -> [UInt8] {
-        self.marks(partition) + key.bytes
+    static func intent(_ partition: PartitionID, _ key: ItemKey) -> [UInt8] {
+        self.intents(partition) + key.bytes
     }
 
-    /// Older transactions stand first.
+    /// Returns a decision's key, which sorts by the transaction's start time.
     static func decision(_ partition: PartitionID, _ id: TransactionID) -> [UInt8] {
         self.decisions(partition) + self.bigEndian(id.time) + self.bigEndian(id.number)
     }
@@ -160,7 +162,7 @@ extension PartitionKeys {
         self.tokens(partition) + token
     }
 
-    static func transaction(_ decision: ArraySlice<UInt8>) -> TransactionID? {
+    static func transactionID(inDecisionKey decision: ArraySlice<UInt8>) -> TransactionID? {
         guard decision.count == 25 else { return nil }
         let number = { (bytes: ArraySlice<UInt8>) in bytes.reduce(0) { $0 << 8 | UInt64($1) } }
         return TransactionID(
@@ -171,32 +173,29 @@ extension PartitionKeys {
 }
 
 extension Partition {
-    /// What was decided about a transaction whose home this partition is; nil while it is open.
-    ///
-    /// - Throws: what the store answered.
+    /// Returns the decision on a transaction whose home is this partition, or nil if it is
+    /// undecided.
     public func decision(
         on id: TransactionID,
         _ store: any Store
     ) throws(StoreError) -> TransactionDecision? {
-        guard let bytes = try self.note(PartitionKeys.decision(self.id, id), store) else {
+        guard let bytes = try self.latestTransactionRecord(PartitionKeys.decision(self.id, id), store) else {
             return nil
         }
         return try TransactionDecision(bytes)
     }
 
-    /// What is on record of a token here, also of a use that came to nothing.
-    ///
-    /// - Throws: what the store answered.
-    public func use(of token: [UInt8], _ store: any Store) throws(StoreError) -> TokenRecord? {
-        guard let bytes = try self.note(PartitionKeys.token(self.id, token), store) else {
+    /// Returns a token's record, even if its transaction aborted.
+    public func tokenRecord(for token: [UInt8], _ store: any Store) throws(StoreError) -> TokenRecord? {
+        guard let bytes = try self.latestTransactionRecord(PartitionKeys.token(self.id, token), store) else {
             return nil
         }
         return try TokenRecord(bytes)
     }
 
     /// The latest value of a record, proposed or stored.
-    private func note(_ key: [UInt8], _ store: any Store) throws(StoreError) -> [UInt8]? {
-        if let entry = self.pending.notes[key] { return entry.value }
+    private func latestTransactionRecord(_ key: [UInt8], _ store: any Store) throws(StoreError) -> [UInt8]? {
+        if let entry = self.pending.transactionRecords[key] { return entry.value }
         return try store.get(.transaction, key)
     }
 }

@@ -3,107 +3,106 @@ import PartitionStore
 import Primitives
 import Raft
 
-/// Everybody who follows a partition's committed log, at the partition's leader.
+/// The readers of a partition's committed log, on the partition's leader.
 ///
-/// The log is the only source of a partition's changes. A reader has a cursor on it, perhaps a
-/// backfill of what was there before it came, and batches under way; the log is kept from the
-/// lowest cursor on. There are four kinds: other regions, which take in whole windows of changes;
-/// global indexes, which take one batch at a time in every partition that it concerns; the
-/// partition's heirs, which do the same; and its archive.
+/// The log is the only source of changes. Each reader has a cursor, batches in flight, and possibly
+/// a backfill of older items. The log is retained from the lowest cursor on. There are four kinds
+/// of readers: other regions, which receive a window of batches; global indexes and child
+/// partitions, which receive one batch at a time; and the archive.
 struct ChangeFeed {
-    /// One for each other region of the table.
-    var regions: [RegionReader] = []
-    /// One for each global index of the table.
-    var indexes: [IndexReader] = []
-    /// While the partition is being split or merged.
-    var heirs: HeirReader?
-    /// While the table is archived.
-    var archive: ArchiveReader?
-    /// Nil until the leader has first looked at its stream's pause.
+    /// One replicator for each other region of the table.
+    var regions: [RegionReplicator] = []
+    /// One reader for each global index of the table.
+    var indexes: [IndexFeeder] = []
+    /// The transfer to the children during a split or merge.
+    var transfer: ChildTransfer?
+    /// The archiver, while the table has an archive.
+    var archive: LogArchiver?
+    /// The state of the stream's pause, or nil until the leader first checks it.
     var streamHold: StreamHold?
     /// The number of changes that this leader had applied at a disassociation's boundary.
-    var boundary: (id: Stamp, changes: UInt64)?
-    /// What was applied lately, so that readers seldom read the log back from the store.
+    var boundary: (id: HybridTimestamp, changes: UInt64)?
+    /// A cache of recently applied entries, which saves most reads from the store.
     private(set) var recent = RecentChanges()
 
-    var isFollowed: Bool {
-        !self.regions.isEmpty || !self.indexes.isEmpty || self.heirs != nil || self.archive != nil
+    var hasReaders: Bool {
+        !self.regions.isEmpty || !self.indexes.isEmpty || self.transfer != nil || self.archive != nil
     }
-    /// Also what was kept for the last that followed has to go.
-    var takesIn: Bool { self.isFollowed || self.recent.count > 0 }
+    /// Whether `append` must be called, if only to clear the cache after the last reader closed.
+    var needsEntries: Bool { self.hasReaders || self.recent.count > 0 }
 
-    /// The replica leads no more: its successor begins from what is on record.
+    /// Closes all readers on loss of leadership; the next leader resumes from the recorded cursors.
     mutating func close() {
         self.regions = []
         self.indexes = []
-        self.heirs = nil
+        self.transfer = nil
         self.archive = nil
         self.streamHold = nil
         self.boundary = nil
         self.recent.removeAll()
     }
 
-    /// Takes in what is being applied.
-    mutating func committed(_ entries: [Entry]) {
-        guard self.isFollowed else { return self.recent.removeAll() }
+    /// Caches the entries that are being applied.
+    mutating func append(_ entries: [Entry]) {
+        guard self.hasReaders else { return self.recent.removeAll() }
         for entry in entries {
             self.recent.append(RecentEntry(index: entry.index.value, payload: entry.command))
         }
     }
 
-    /// Reads committed entries from an index on, until `take` has enough.
+    /// Passes committed entries from `index` on to `visit`, until it returns false.
     ///
-    /// From memory or, when they are older, from the store. Entries of consensus' own have no
-    /// payload. Inlined, because a call would copy the whole feed.
+    /// Entries come from the cache or the store; those internal to Raft have no payload. Inlined,
+    /// because a call would copy the whole feed.
     @inline(__always)
     func read(
         from index: UInt64,
         through last: LogIndex,
         bytesMax: Int,
         _ log: StoredLog,
-        _ take: (UInt64, [UInt8]?) throws(StoreError) -> Bool
+        _ visit: (UInt64, [UInt8]?) throws(StoreError) -> Bool
     ) throws(StoreError) {
-        try self.recent.read(from: index, through: last, bytesMax: bytesMax, log, take)
+        try self.recent.read(from: index, through: last, bytesMax: bytesMax, log, visit)
     }
 
-    /// Whether an index has all that was there before it, and every change up to a log entry.
-    func hasFed(_ index: TableID, through entry: UInt64) -> Bool {
+    /// Returns whether an index has its backfill and every change up to a log entry.
+    func hasIndexed(_ index: TableID, through entry: UInt64) -> Bool {
         self.indexes.contains { $0.id == index && $0.phase == .following && $0.read >= entry }
     }
 
-    /// Forgets what every reader has read.
+    /// Evicts the entries that every reader has read.
     mutating func trim() {
         guard let first = self.recent.first else { return }
         var read = self.regions.reduce(UInt64.max) { min($0, $1.stream.read.index) }
         read = self.indexes.reduce(read) { min($0, $1.read) }
-        read = min(read, self.heirs?.read ?? .max, self.archive?.stored ?? .max)
+        read = min(read, self.transfer?.read ?? .max, self.archive?.stored ?? .max)
         let isRead = read >= first.index ? read - first.index + 1 : 0
         self.recent.removeFirst(Int(min(UInt64(self.recent.count), isRead)))
         self.recent.trim()
     }
 
-    /// The first log index that anybody still needs; nil when nobody does.
+    /// Returns the lowest cursor of any reader, or nil if there is none.
     ///
-    /// By what the partition has on record, since the next leader begins there; a region that is
-    /// named and has nothing on record needs the log from where its backfill began.
-    func retainedFrom(_ partition: Partition, _ regions: [Readership.Region], _ kin: Kin) -> UInt64?
+    /// It uses the recorded cursors, because the next leader resumes there. A region without a
+    /// recorded cursor needs the log from the start of its backfill.
+    func retainedFrom(_ partition: Partition, _ regions: [FeedSubscribers.Region], _ lineage: ReplicaLineage) -> UInt64?
     {
         var lowest = partition.indexes.map(\.cursor).min()
         if let streamed = partition.streamedFrom, partition.bug != .logDroppedBeforeShard {
             lowest = min(lowest ?? .max, streamed)
         }
-        if let handover = partition.handover, !kin.isRetired {
-            lowest = min(lowest ?? .max, handover.cursor ?? handover.start)
+        if let transfer = partition.transfer, !lineage.isRetired {
+            lowest = min(lowest ?? .max, transfer.cursor ?? transfer.start)
         }
         if let cursor = partition.unarchivedAfter { lowest = min(lowest ?? .max, cursor) }
-        // Also of regions that this node's copy of the catalog does not name yet.
-        for outbound in partition.outbound where !outbound.isForgotten {
+        // Include regions that the local catalog does not list yet.
+        for outbound in partition.outbound where !outbound.isRemoved {
             lowest = min(lowest ?? .max, outbound.cursor.index)
         }
         for region in regions {
             let index =
                 partition.cursor(to: region.region, since: region.joined)?.index
-                ?? self.regions.first { $0.isOf(region) }?.backfill?.start.index
+                ?? self.regions.first { $0.matches(region) }?.backfill?.start.index
                 ?? 0
             lowest = min(lowest ?? .max, index)
         }
@@ -111,7 +110,7 @@ struct ChangeFeed {
     }
 
     func checkInvariants(applied: UInt64) -> [String] {
-        var broken = BrokenInvariants()
+        var broken = InvariantViolations()
         var next = self.recent.first?.index
         for entry in self.recent.all {
             broken.expect(entry.index == next, "recent changes have a gap")
@@ -128,21 +127,21 @@ extension RecentChanges {
         through last: LogIndex,
         bytesMax: Int,
         _ log: StoredLog,
-        _ take: (UInt64, [UInt8]?) throws(StoreError) -> Bool
+        _ visit: (UInt64, [UInt8]?) throws(StoreError) -> Bool
     ) throws(StoreError) {
         if let recent = self.entries(from: index) {
             for entry in recent {
-                guard try take(entry.index, entry.payload) else { return }
+                guard try visit(entry.index, entry.payload) else { return }
             }
             return
         }
         for entry in log.entries(LogIndex(index), through: last, bytesMax: bytesMax) ?? [] {
-            guard try take(entry.index.value, entry.command) else { return }
+            guard try visit(entry.index.value, entry.command) else { return }
         }
     }
 }
 
 extension Entry {
-    /// The payload; nil for an entry of consensus' own.
+    /// The payload, or nil for an entry internal to Raft.
     fileprivate var command: [UInt8]? { self.kind == .command ? self.payload : nil }
 }

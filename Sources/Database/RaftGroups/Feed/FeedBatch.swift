@@ -1,24 +1,24 @@
 public import PartitionStore
 public import Primitives
 
-/// What a partition's leader sends another partition of its region.
+/// A batch that a leader sends to another partition in its region.
 public enum FeedBatch: Sendable {
     case index(IndexBatch)
-    case bequest(Bequest)
+    case transfer(TransferBatch)
 }
 
-/// A part of such a batch, for the answer to find its way.
-public struct FeedOrigin: Hashable, Sendable {
+/// Identifies one part of a ``FeedBatch``, so that its response can be routed back.
+public struct FeedPartID: Hashable, Sendable {
     /// The partition whose changes they are.
     public var source: PartitionID
-    /// Nil for heirs.
+    /// The destination index, or nil for a child partition.
     var index: TableID?
     var sequence: UInt64
     var part: Int
 }
 
-/// How a part stands.
-enum FeedState: Equatable {
+/// The delivery state of one part of a batch.
+enum FeedPartState: Equatable {
     case waiting
     /// No leader of the receiving partition was found.
     case stalled
@@ -26,15 +26,15 @@ enum FeedState: Equatable {
 }
 
 extension PartitionReplica {
-    /// Somebody is there to take a part in.
-    public func partDeparts(_ origin: FeedOrigin) {
-        guard let index = origin.index else { return self.noteShare(.waiting, origin) }
-        self.note(.waiting, of: origin, index)
+    /// Records that a part was sent to its destination's leader.
+    public func markPartSent(_ origin: FeedPartID) {
+        guard let index = origin.index else { return self.setTransferPartState(.waiting, origin) }
+        self.setIndexPartState(.waiting, of: origin, index)
     }
 
-    /// A part was taken in, or was not.
-    public func partDone(_ origin: FeedOrigin, isIn: Bool, _ turn: inout Turn) {
-        guard let index = origin.index else { return self.shareDone(origin, isIn: isIn, &turn) }
-        self.partDone(origin, index, isIn: isIn, &turn)
+    /// Records whether the destination applied a part.
+    public func finishPart(_ origin: FeedPartID, isApplied isIn: Bool, _ turn: inout Turn) {
+        guard let index = origin.index else { return self.finishTransferPart(origin, isApplied: isIn, &turn) }
+        self.finishIndexPart(origin, of: index, isApplied: isIn, &turn)
     }
 }

@@ -1,27 +1,27 @@
 import Primitives
 
-/// How much a node has on its way to global indexes at once, of all its partitions together.
+/// Limits the bytes in flight from all of a node's partitions to global indexes.
 ///
-/// Each pair of a partition and an index has one batch under way, but ten indexes make ten times
-/// the bytes of every write. Sent all at once they lie before the greetings on the streams between
-/// nodes, until leases run out. So long batches leave in the order in which they ask; short ones,
-/// as ordinary writes make them, do not wait for those.
+/// Each partition has only one batch in flight per index, but ten indexes multiply every write by
+/// ten. Sent at once, the batches would delay heartbeats on the same connections until leases
+/// expired. Large batches are therefore admitted in FIFO order, and the small batches of ordinary
+/// writes bypass that queue.
 ///
-/// A turn sends only so much of either kind. Where groups have one replica a batch arrives in the
-/// turn in which it leaves, and that turn would go on until a whole backfill is done.
+/// Both kinds also have a limit per turn. With single-replica groups a batch is applied in the turn
+/// that sends it, so one turn could otherwise run a whole backfill.
 struct IndexWindow {
-    private struct Place {
+    private struct Reservation {
         let sequence: UInt64
         let bytes: Int
-        /// When it asked last: while it waits it does so with every tick.
-        var askedAt: Instant
+        /// The time of the last admission request, which a waiting batch repeats on every tick.
+        var requestedAt: Instant
     }
 
-    private var places: [Place] = []
-    /// What the latest turn has sent.
+    private var reservations: [Reservation] = []
+    /// The bytes sent in the latest turn.
     private var sent = (at: Instant.zero, short: 0, long: 0)
 
-    /// Whether a batch may leave; it is asked again until then.
+    /// Returns whether a batch may be sent; the caller retries until it may.
     mutating func admits(_ sequence: UInt64, bytes: Int, now: Instant) -> Bool {
         if self.sent.at != now { self.sent = (now, 0, 0) }
         guard bytes > GroupLimits.indexBatchShortBytes else {
@@ -35,24 +35,25 @@ struct IndexWindow {
         return true
     }
 
-    /// Of the batches that asked earlier and have not arrived; a new one is given the last place.
+    /// Returns the unacknowledged bytes ahead of a batch, adding a new batch to the end of the
+    /// queue.
     private mutating func bytes(before sequence: UInt64, _ bytes: Int, now: Instant) -> Int {
-        // What finds no leader, or has lost its own, must not keep other indexes waiting.
-        self.places.removeAll { now.since($0.askedAt) > GroupTiming.indexWindowPatience }
+        // A batch whose source or destination has no leader must not block other indexes.
+        self.reservations.removeAll { now.since($0.requestedAt) > GroupTiming.indexWindowTimeout }
         var before = 0
-        for index in self.places.indices {
-            guard self.places[index].sequence != sequence else {
-                self.places[index].askedAt = now
+        for index in self.reservations.indices {
+            guard self.reservations[index].sequence != sequence else {
+                self.reservations[index].requestedAt = now
                 return before
             }
-            before += self.places[index].bytes
+            before += self.reservations[index].bytes
         }
-        self.places.append(Place(sequence: sequence, bytes: bytes, askedAt: now))
+        self.reservations.append(Reservation(sequence: sequence, bytes: bytes, requestedAt: now))
         return before
     }
 
-    mutating func arrived(_ sequence: UInt64) {
-        guard let index = self.places.firstIndex(where: { $0.sequence == sequence }) else { return }
-        self.places.remove(at: index)
+    mutating func release(_ sequence: UInt64) {
+        guard let index = self.reservations.firstIndex(where: { $0.sequence == sequence }) else { return }
+        self.reservations.remove(at: index)
     }
 }

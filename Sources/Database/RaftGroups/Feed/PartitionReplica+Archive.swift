@@ -5,16 +5,16 @@ import PartitionStore
 public import Primitives
 import Raft
 
-/// A partition's changes on their way into the vault.
+/// Archives a partition's changes to the backup store.
 ///
-/// The leader raises the watermark by a log entry now and then, which also puts on record how far
-/// the vault is, and writes a block once that entry is applied.
+/// The leader periodically proposes an entry that raises the watermark and records the archive's
+/// cursor. It writes a block once that entry is applied.
 extension PartitionReplica {
-    // MARK: Who reads
+    // MARK: Setup
 
-    /// Makes the partition's own record, and the reader, what the catalog wants.
-    func openArchive(_ turn: inout Turn) {
-        guard self.serves, !self.isSealed, self.partition.isLeading
+    /// Starts or stops archiving, and updates its record in the log, to match the catalog.
+    func reconcileArchiver(_ turn: inout Turn) {
+        guard self.isReadyLeader, !self.isSealed, self.partition.isLeading
         else { return self.feed.archive = nil }
         let partition = self.partition
         let wanted = self.readers.archive
@@ -25,36 +25,36 @@ extension PartitionReplica {
         guard let id = partition.archiving.id, id == self.partition.pending.archiving.id,
             let cursor = partition.unarchivedAfter
         else { return self.feed.archive = nil }
-        var reader = self.feed.archive ?? ArchiveReader(id: id, stored: cursor)
-        if reader.id != id { reader = ArchiveReader(id: id, stored: cursor) }
-        reader.endsAt = wanted?.isEnding == true ? reader.endsAt ?? turn.clocks.exact : nil
-        if let end = reader.endsAt { reader.wanted = max(reader.wanted, end) }
+        var reader = self.feed.archive ?? LogArchiver(id: id, stored: cursor)
+        if reader.id != id { reader = LogArchiver(id: id, stored: cursor) }
+        reader.endsAt = wanted?.isEnding == true ? reader.endsAt ?? turn.clocks.unskewed : nil
+        if let end = reader.endsAt { reader.requested = max(reader.requested, end) }
         self.feed.archive = reader
     }
 
-    /// Whether ``tendArchive(_:)`` may have anything to do.
+    /// Whether the catalog or the partition's own state has an archive.
     public var isArchived: Bool {
         self.readers.archive != nil || self.partition.archiving.id != nil
     }
 
     // MARK: The watermark
 
-    /// Raises the watermark if it is time, or somebody waits; asked some times a second.
-    public func tendArchive(wanted: WallTime? = nil, _ turn: inout Turn) {
-        self.openArchive(&turn)
+    /// Raises the watermark if that is due or requested; called several times per second.
+    public func advanceWatermark(requested wanted: WallTime? = nil, _ turn: inout Turn) {
+        self.reconcileArchiver(&turn)
         guard var reader = self.feed.archive else { return }
         let partition = self.partition
-        if let wanted { reader.wanted = max(reader.wanted, wanted) }
+        if let wanted { reader.requested = max(reader.requested, wanted) }
         let record = partition.pending.archiving
         var watermark = partition.nextWatermark(
             turn.clocks,
             leadingSince: self.leadsSince ?? turn.now
         )
         var isDue = reader.isDue(hasChanges: record.latest > record.watermark, now: turn.now)
-        if let closedAt = partition.handover?.closedAt {
+        if let closedAt = partition.transfer?.closedAt {
             isDue = reader.stored >= closedAt && record.cursor < closedAt
         } else if self.needsArchiveFence(isEnding: reader.endsAt != nil) {
-            let fenced = self.seat?.archiveFence.passedAt ?? record.watermark
+            let fenced = self.voterSession?.archiveFence.passedAt ?? record.watermark
             watermark = max(record.watermark, min(watermark, fenced))
             if isDue, watermark == record.watermark { self.submitArchiveFence(&turn) }
             // A region that lags for long must still record its cursor, or its log would grow.
@@ -76,22 +76,22 @@ extension PartitionReplica {
     ///
     /// The deletion of a replica does not wait for a shared log that has ended or has no quorum.
     private func needsArchiveFence(isEnding: Bool) -> Bool {
-        self.isStrong && (!isEnding || self.takesSubmissions && !self.archiveLacksQuorum)
+        self.isStrong && (!isEnding || self.acceptsSubmissions && !self.archiveLacksQuorum)
     }
 
     private func submitArchiveFence(_ turn: inout Turn) {
         // A transfer of leadership waits until the voter has no requests.
-        guard let seat = self.seat, !seat.isOver, seat.successor == nil else { return }
-        seat.archiveFence.submit(to: &seat.voter, at: turn.clocks.exact, now: turn.now)
+        guard let session = self.voterSession, !session.isOver, session.successor == nil else { return }
+        session.archiveFence.submit(to: &session.voter, at: turn.clocks.unskewed, now: turn.now)
         turn.schedule.markDirty(self)
     }
 
     // MARK: Writing
 
-    /// Has the next block written, if there is enough for one, or a watermark to be told.
+    /// Writes the next block if enough entries wait or a new watermark was applied.
     public func feedArchive(_ turn: inout Turn) {
-        guard self.feed.archive != nil, self.feed.archive!.flight == nil else { return }
-        let closedAt = self.partition.handover?.closedAt
+        guard self.feed.archive != nil, self.feed.archive!.inFlight == nil else { return }
+        let closedAt = self.partition.transfer?.closedAt
         let last = closedAt ?? self.raft.appliedIndex.value
         let (stored, raised) = (self.feed.archive!.stored, self.feed.archive!.raised?.index ?? 0)
         guard stored < last, self.feed.archive!.failure?.retryAt ?? .zero <= turn.now,
@@ -119,45 +119,45 @@ extension PartitionReplica {
             bytesMax: GroupLimits.archiveBlockBytes,
             self.stored.log
         ) { (index, payload) throws(StoreError) in
-            try block.take(payload, at: index)
+            try block.append(payload, at: index)
             return index < last && block.bodyBytes < GroupLimits.archiveBlockBytes
         }
-        // The log does not show the turn's own entries; the next turn goes on.
-        guard block.header.last > reader.stored else { return turn.schedule.lookAgain(self) }
+        // This turn's entries become readable in the next turn.
+        guard block.header.last > reader.stored else { return turn.schedule.flushLater(self) }
         let write = ArchiveWrite(
             archive: reader.id,
             file: file.name,
             isFirst: file.bytes == 0,
             bytes: block.encoded,
-            sequence: turn.nextBatch()
+            sequence: turn.nextBatchNumber()
         )
         file.bytes += write.bytes.count
         reader.file = file
         if turn.settings.bug == .archiveCursorEarly { reader.stored = block.header.last }
-        reader.flight = .init(
+        reader.inFlight = .init(
             sequence: write.sequence,
             last: block.header.last,
             watermark: block.header.watermark
         )
         self.feed.archive = reader
-        turn.ask(.archive(write))
+        turn.emit(.archive(write))
     }
 
-    /// The vault has taken a block, or says why not.
-    public func archived(_ sequence: UInt64, failure: String?, _ turn: inout Turn) {
-        guard var reader = self.feed.archive, let flight = reader.flight,
+    /// Handles the backup store's result for a block.
+    public func handleArchiveWritten(_ sequence: UInt64, failure: String?, _ turn: inout Turn) {
+        guard var reader = self.feed.archive, let flight = reader.inFlight,
             flight.sequence == sequence
         else { return }
-        reader.flight = nil
+        reader.inFlight = nil
         reader.failure = failure.map { ($0, turn.now + GroupTiming.archiveRetry) }
         if failure == nil {
             reader.stored = flight.last
             reader.watermark = flight.watermark
         } else {
-            // Half of the block may be there.
+            // The file may end in a torn block, so start a new one.
             reader.file = nil
-            // The log must not grow for ever. Restores see the gap, and a new copy ends it.
-            let last = self.partition.handover?.closedAt ?? self.raft.appliedIndex.value
+            // Skip ahead to bound the log. Restores detect the gap, and a new full copy closes it.
+            let last = self.partition.transfer?.closedAt ?? self.raft.appliedIndex.value
             let behind = (last - reader.stored) * UInt64(max(1, self.entryBytes))
             if behind > turn.settings.unarchivedBytesMax { reader.stored = last }
         }
@@ -166,9 +166,9 @@ extension PartitionReplica {
         turn.schedule.markDirty(self)
     }
 
-    // MARK: Questions
+    // MARK: State
 
-    /// Of a table that is being deleted: the vault has all that was written to it here.
+    /// Whether all local writes of a table that is being deleted are archived.
     public var hasArchivedAll: Bool {
         guard self.partition.unarchivedAfter != nil else { return true }
         guard let reader = self.feed.archive, let end = reader.endsAt else { return false }
@@ -176,8 +176,8 @@ extension PartitionReplica {
     }
 
     /// Whether the watermark has stopped because this region cannot confirm that it is up to date.
-    public var archiveLacksQuorum: Bool { self.seat?.archiveFence.isRejected == true }
+    public var archiveLacksQuorum: Bool { self.voterSession?.archiveFence.isRejected == true }
 
-    /// Why the vault does not take what this leader has for it.
+    /// The error of this leader's last archive write, if it failed.
     public var archiveFailure: String? { self.feed.archive?.failure?.text }
 }

@@ -8,16 +8,16 @@ extension PartitionReplica {
     ///
     /// The first call for a boundary fixes it at the last applied change. A new leader fixes it
     /// again, later. The caller must have checked the lease, or the leader may lack writes.
-    public func hasDrained(to region: RegionID, _ joined: Stamp, at boundary: Stamp) -> Bool {
+    public func hasDrained(to region: RegionID, _ joined: HybridTimestamp, at boundary: HybridTimestamp) -> Bool {
         guard self.partition.stage != .closed else {
-            return self.hasPassedOnAll(to: region, joined)
+            return self.hasReplicatedAll(to: region, joined: joined)
         }
         if self.feed.boundary?.id != boundary {
             self.feed.boundary = (boundary, self.partition.totals.changes)
         }
         guard let changes = self.feed.boundary?.changes else { return false }
         return self.feed.regions.contains {
-            $0.isOf(region, joined) && $0.backfill == nil
+            $0.matches(region, joined) && $0.backfill == nil
                 && $0.stream.acknowledged.totals.changes >= changes
         }
     }

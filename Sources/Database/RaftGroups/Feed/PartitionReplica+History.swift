@@ -40,8 +40,8 @@ extension PartitionReplica {
         _ turn: Turn,
         of isSelected: (ItemKey) -> Bool
     ) throws(StoreError) -> [PastChange] {
-        var last = self.partition.settled.index
-        let base = max(self.logEnds.base.index.value, last - min(last, entriesMax))
+        var last = self.partition.storeCursor.index
+        let base = max(self.logBounds.base.index.value, last - min(last, entriesMax))
         var chunks: [[LoggedChange]] = []
         var (count, budget) = (UInt64(256), GroupLimits.historyBytes)
         // The log is read forward in chunks, and the chunks from the newest back.

@@ -5,32 +5,32 @@ public import Placement
 public import Primitives
 import Raft
 
-/// A partition's changes on their way into the global indexes of its table.
+/// Sends a partition's changes to the global indexes of its table.
 extension PartitionReplica {
-    // MARK: Who reads
+    // MARK: Readers
 
-    /// Makes a leader's readers those of the indexes that the catalog names.
-    public func openIndexes(_ turn: inout Turn) {
-        guard self.serves else { return }
+    /// Starts and stops index maintenance on the leader to match the catalog.
+    public func reconcileIndexReaders(_ turn: inout Turn) {
+        guard self.isReadyLeader else { return }
         let partition = self.partition
         let wanted = self.readers.indexes
-        guard !self.isSpent else { return self.feed.indexes = [] }
+        guard !self.isFullyConsumed else { return self.feed.indexes = [] }
         guard !wanted.isEmpty || !partition.indexes.isEmpty else { return }
         for index in partition.indexes {
             if wanted.contains(where: { $0.id == index.id }) {
                 if !self.feed.indexes.contains(where: { $0.id == index.id }) {
                     let applied = self.raft.appliedIndex.value
-                    self.feed.indexes.append(IndexReader(index, applied: applied, now: turn.now))
+                    self.feed.indexes.append(IndexFeeder(index, applied: applied, now: turn.now))
                     turn.schedule.markDirty(self)
                 }
-            } else if partition.maintains(index.id), self.readers.version >= index.id.version {
-                // Not merely unknown to an old copy of the catalog.
+            } else if partition.maintainsIndex(index.id), self.readers.version >= index.id.version {
+                // The catalog is new enough to prove that the index was deleted.
                 self.feed.indexes.removeAll { $0.id == index.id }
                 _ = try? self.propose(partition.proposal(droppingIndex: index.id), &turn)
             }
         }
-        self.followIndexPauses(&turn)
-        for index in wanted where !index.isLeaving && !partition.maintains(index.id) {
+        self.applyIndexPauses(&turn)
+        for index in wanted where !index.isLeaving && !partition.maintainsIndex(index.id) {
             let proposal = partition.proposal(
                 starting: index.id,
                 index.definition,
@@ -40,107 +40,107 @@ extension PartitionReplica {
         }
     }
 
-    private func place(of index: TableID) -> Int? {
+    private func feederSlot(of index: TableID) -> Int? {
         self.feed.indexes.firstIndex { $0.id == index }
     }
 
     // MARK: Sending
 
-    /// The indexes to go on with, each by ``feed(_:_:_:)`` and ``recordIndex(_:isUrgent:_:)``.
+    /// Returns the indexes for which to call `feedIndex` and then `recordIndexCursor`.
     public func indexesToFeed(_ turn: inout Turn) -> [TableID] {
-        guard !self.partition.indexes.isEmpty, self.raft.isLeader, self.serves else {
+        guard !self.partition.indexes.isEmpty, self.raft.isLeader, self.isReadyLeader else {
             return []
         }
         func isOpen(_ partition: inout Partition) -> Bool {
-            partition.isKeptUp { id in self.feed.indexes.contains { $0.id == id } }
+            partition.allIndexesHaveStreams { id in self.feed.indexes.contains { $0.id == id } }
         }
-        if !isOpen(&self.partition) { self.openIndexes(&turn) }
+        if !isOpen(&self.partition) { self.reconcileIndexReaders(&turn) }
         return self.feed.indexes.map(\.id)
     }
 
-    /// Sends an index what comes next, and again what found nobody.
-    public func feed(_ id: TableID, _ map: PartitionMap, _ turn: inout Turn) {
-        guard let place = self.place(of: id) else { return }
+    /// Sends an index its next batch, or resends the parts that found no leader.
+    public func feedIndex(_ id: TableID, _ map: PartitionMap, _ turn: inout Turn) {
+        guard let slot = self.feederSlot(of: id) else { return }
         // Changes of an item must not overtake those that an ancestor still has.
-        guard !self.kin.awaitsIndexes || turn.settings.bug == .heirOvertakesIndex else {
-            return self.noteUnread(place, now: turn.now)
+        guard !self.lineage.awaitsIndexes || turn.settings.bug == .heirOvertakesIndex else {
+            return self.recordUnreadEntries(slot, now: turn.now)
         }
-        if let flight = self.feed.indexes[place].flight,
+        if let flight = self.feed.indexes[slot].inFlight,
             flight.parts.contains(where: { $0.state == .stalled && !map.serves($0.partition) })
         {
-            // The index was cut otherwise meanwhile: read again, as a new leader would.
-            turn.indexWindow.arrived(flight.sequence)
-            self.feed.indexes[place].flight = nil
+            // The index was repartitioned, so rebuild the batch as a new leader would.
+            turn.indexWindow.release(flight.sequence)
+            self.feed.indexes[slot].inFlight = nil
         }
-        if self.feed.indexes[place].flight == nil {
+        if self.feed.indexes[slot].inFlight == nil {
             do throws(StoreError) {
-                try self.fill(place, map, &turn)
+                try self.prepareIndexBatch(slot, map, &turn)
             } catch {
                 turn.failure = error
                 return
             }
         }
-        self.noteUnread(place, now: turn.now)
-        guard let flight = self.feed.indexes[place].flight,
+        self.recordUnreadEntries(slot, now: turn.now)
+        guard let flight = self.feed.indexes[slot].inFlight,
             flight.parts.contains(where: { $0.state == .stalled })
         else { return }
-        // Looked at again with the next tick.
-        turn.schedule.lookAgain(self)
+        // Retry on the next tick.
+        turn.schedule.flushLater(self)
         guard flight.retryAt <= turn.now,
             flight.isAdmitted
                 || turn.indexWindow.admits(flight.sequence, bytes: flight.bytes, now: turn.now)
         else { return }
-        self.feed.indexes[place].flight!.isAdmitted = true
-        self.feed.indexes[place].flight!.retryAt = turn.now + flight.patience
-        self.feed.indexes[place].flight!.patience =
-            min(2 * flight.patience, GroupTiming.indexRetryMax)
+        self.feed.indexes[slot].inFlight!.isAdmitted = true
+        self.feed.indexes[slot].inFlight!.retryAt = turn.now + flight.retryDelay
+        self.feed.indexes[slot].inFlight!.retryDelay =
+            min(2 * flight.retryDelay, GroupTiming.indexRetryMax)
         for (number, part) in flight.parts.enumerated() where part.state == .stalled {
-            let origin = FeedOrigin(
+            let origin = FeedPartID(
                 source: self.id,
                 index: id,
                 sequence: flight.sequence,
                 part: number
             )
-            turn.ask(.feed(origin, .index(part.batch), part.partition, self))
+            turn.emit(.feed(origin, .index(part.batch), part.partition, self))
         }
     }
 
-    private func noteUnread(_ place: Int, now: Instant) {
-        let read = self.feed.indexes[place].flight?.upTo ?? self.feed.indexes[place].read
-        guard self.feed.indexes[place].phase == .following else { return }
-        self.feed.indexes[place].unread
-            .note(read: read, last: self.raft.appliedIndex.value, now: now)
+    private func recordUnreadEntries(_ slot: Int, now: Instant) {
+        let read = self.feed.indexes[slot].inFlight?.upTo ?? self.feed.indexes[slot].read
+        guard self.feed.indexes[slot].phase == .following else { return }
+        self.feed.indexes[slot].unread
+            .update(read: read, last: self.raft.appliedIndex.value, now: now)
     }
 
-    func note(_ state: FeedState, of origin: FeedOrigin, _ index: TableID) {
-        guard let place = self.place(of: index),
-            let flight = self.feed.indexes[place].flight, flight.sequence == origin.sequence,
+    func setIndexPartState(_ state: FeedPartState, of origin: FeedPartID, _ index: TableID) {
+        guard let slot = self.feederSlot(of: index),
+            let flight = self.feed.indexes[slot].inFlight, flight.sequence == origin.sequence,
             flight.parts.indices.contains(origin.part)
         else { return }
-        self.feed.indexes[place].flight!.parts[origin.part].state = state
+        self.feed.indexes[slot].inFlight!.parts[origin.part].state = state
     }
 
-    func partDone(_ origin: FeedOrigin, _ index: TableID, isIn: Bool, _ turn: inout Turn) {
-        guard let place = self.place(of: index),
-            self.feed.indexes[place].flight?.sequence == origin.sequence
+    func finishIndexPart(_ origin: FeedPartID, of index: TableID, isApplied isIn: Bool, _ turn: inout Turn) {
+        guard let slot = self.feederSlot(of: index),
+            self.feed.indexes[slot].inFlight?.sequence == origin.sequence
         else { return }
-        self.note(isIn ? .done : .stalled, of: origin, index)
-        if self.feed.indexes[place].flight!.parts.allSatisfy({ $0.state == .done }) {
-            self.arrived(place, &turn)
+        self.setIndexPartState(isIn ? .done : .stalled, of: origin, index)
+        if self.feed.indexes[slot].inFlight!.parts.allSatisfy({ $0.state == .done }) {
+            self.completeIndexBatch(slot, &turn)
         }
         turn.schedule.markDirty(self)
     }
 
     // MARK: Reading
 
-    /// Reads what comes next, if there is anything.
-    private func fill(_ place: Int, _ map: PartitionMap, _ turn: inout Turn) throws(StoreError) {
-        let reader = self.feed.indexes[place]
+    /// Reads an index's next batch, if there is one.
+    private func prepareIndexBatch(_ slot: Int, _ map: PartitionMap, _ turn: inout Turn) throws(StoreError) {
+        let reader = self.feed.indexes[slot]
         let partition = self.partition
         switch reader.phase {
-        case .following: try self.fillWithChanges(place, map, &turn)
+        case .following: try self.prepareIndexChanges(slot, map, &turn)
         case .backfilling(let after):
-            guard partition.settled.index >= reader.start else { return }
+            guard partition.storeCursor.index >= reader.start else { return }
             let part = try partition.indexBackfill(
                 reader.definition,
                 after: after,
@@ -148,45 +148,45 @@ extension PartitionReplica {
                 recordsMax: turn.settings.indexBackfillRecords,
                 turn.store
             )
-            self.depart(place, part.changes, .backfill, next: part.next, map, &turn)
+            self.startIndexBatch(slot, part.changes, .backfill, next: part.next, map, &turn)
         case .closing:
             let extent = IndexBatch.Extent.changes(upTo: reader.start)
             let range = partition.range
             let parts = (map.partitions(of: reader.id) ?? []).map { partition in
-                IndexReader.Flight.Part(
+                IndexFeeder.InFlightBatch.Part(
                     partition: partition.id,
                     batch: IndexBatch(source: self.id, range: range, extent: extent, changes: [])
                 )
             }
-            self.depart(place, parts, upTo: reader.start, next: nil, &turn)
+            self.startIndexBatch(slot, parts, upTo: reader.start, next: nil, &turn)
         case .closed:
             let skips = turn.settings.bug == .indexBackfillSkips
-            let read = skips ? partition.settled.index : reader.start
+            let read = skips ? partition.storeCursor.index : reader.start
             let proposal = partition.proposal(movingIndex: reader.id, to: read)
             guard (try? self.propose(proposal, &turn)) != nil else { return }
-            self.feed.indexes[place].phase = .following
-            self.feed.indexes[place].read = read
-            self.feed.indexes[place].recorded = read
-            self.feed.indexes[place].catchUpTarget = self.raft.appliedIndex.value
+            self.feed.indexes[slot].phase = .following
+            self.feed.indexes[slot].read = read
+            self.feed.indexes[slot].recorded = read
+            self.feed.indexes[slot].catchUpTarget = self.raft.appliedIndex.value
         }
     }
 
-    private func fillWithChanges(
-        _ place: Int,
+    private func prepareIndexChanges(
+        _ slot: Int,
         _ map: PartitionMap,
         _ turn: inout Turn
     ) throws(StoreError) {
         let applied = self.raft.appliedIndex
-        let read = self.feed.indexes[place].read
-        guard read < applied.value, self.feed.indexes[place].blockedAt != read + 1 else { return }
+        let read = self.feed.indexes[slot].read
+        guard read < applied.value, self.feed.indexes[slot].blockedAt != read + 1 else { return }
         var collector = IndexCollector(
-            self.feed.indexes[place].definition,
+            self.feed.indexes[slot].definition,
             self.partition.descriptor.schema,
             after: read,
             bytesMax: GroupLimits.batchBytes
         )
         collector.bug = turn.settings.bug
-        collector.receivedAt = self.feed.indexes[place].unread.oldest ?? turn.now
+        collector.receivedAt = self.feed.indexes[slot].unread.oldest ?? turn.now
         var blockedAt: UInt64?
         try self.feed.read(
             from: read + 1,
@@ -194,45 +194,45 @@ extension PartitionReplica {
             bytesMax: GroupLimits.batchBytes,
             self.stored.log
         ) { (index, payload) throws(StoreError) in
-            if self.feed.indexes[place].isPaused, try self.isHeld(payload, at: index, place) {
+            if self.feed.indexes[slot].isPaused, try self.isHeld(payload, at: index, slot) {
                 blockedAt = index
                 return false
             }
-            try collector.take(payload, at: index)
+            try collector.collect(payload, at: index)
             return !collector.isFull
         }
-        self.feed.indexes[place].blockedAt = blockedAt
+        self.feed.indexes[slot].blockedAt = blockedAt
         guard collector.read > read else { return }
         let changes = collector.changes
         guard !changes.isEmpty else {
-            self.feed.indexes[place].read = collector.read
-            if collector.read < applied.value { turn.schedule.lookAgain(self) }
+            self.feed.indexes[slot].read = collector.read
+            if collector.read < applied.value { turn.schedule.flushLater(self) }
             return
         }
-        self.depart(place, changes, .changes(upTo: collector.read), next: nil, map, &turn)
-        self.feed.indexes[place].flight?.committedAt = collector.committedAt
+        self.startIndexBatch(slot, changes, .changes(upTo: collector.read), next: nil, map, &turn)
+        self.feed.indexes[slot].inFlight?.committedAt = collector.committedAt
     }
 
     /// Whether a paused index must wait before an entry.
-    private func isHeld(_ payload: [UInt8]?, at entry: UInt64, _ place: Int) throws(StoreError)
+    private func isHeld(_ payload: [UInt8]?, at entry: UInt64, _ slot: Int) throws(StoreError)
         -> Bool
     {
-        guard let payload, entry > self.feed.indexes[place].released else { return false }
+        guard let payload, entry > self.feed.indexes[slot].released else { return false }
         return try LoggedChange.all(in: payload, at: entry)
-            .contains { $0.changes(self.feed.indexes[place].definition) }
+            .contains { $0.affects(self.feed.indexes[slot].definition) }
     }
 
-    /// Splits changes by the index's partitions and lets them leave.
-    private func depart(
-        _ place: Int,
+    /// Splits changes by index partition and makes them the batch in flight.
+    private func startIndexBatch(
+        _ slot: Int,
         _ changes: [IndexChange],
         _ extent: IndexBatch.Extent,
         next: ItemKey?,
         _ map: PartitionMap,
         _ turn: inout Turn
     ) {
-        var parts: [IndexReader.Flight.Part] = []
-        let (index, range) = (self.feed.indexes[place].id, self.partition.range)
+        var parts: [IndexFeeder.InFlightBatch.Part] = []
+        let (index, range) = (self.feed.indexes[slot].id, self.partition.range)
         for change in changes {
             guard let partition = map.partition(of: index, holding: change.key) else {
                 return
@@ -251,53 +251,53 @@ extension PartitionReplica {
         }
         var upTo: UInt64 = 0
         if case .changes(let index) = extent { upTo = index }
-        self.depart(place, parts, upTo: upTo, next: next, &turn)
+        self.startIndexBatch(slot, parts, upTo: upTo, next: next, &turn)
     }
 
-    private func depart(
-        _ place: Int,
-        _ parts: [IndexReader.Flight.Part],
+    private func startIndexBatch(
+        _ slot: Int,
+        _ parts: [IndexFeeder.InFlightBatch.Part],
         upTo: UInt64,
         next: ItemKey?,
         _ turn: inout Turn
     ) {
-        self.feed.indexes[place].flight = .init(
-            sequence: turn.nextBatch(),
+        self.feed.indexes[slot].inFlight = .init(
+            sequence: turn.nextBatchNumber(),
             upTo: upTo,
             next: next,
             committedAt: [],
             parts: parts
         )
         guard parts.isEmpty else { return }
-        // A part of a backfill without entries: the next one is read on the next tick, so that a
-        // turn has one at most.
-        self.arrived(place, &turn)
-        turn.schedule.lookAgain(self)
+        // This backfill batch has no entries. Read the next one on the next tick, to bound the work
+        // per turn.
+        self.completeIndexBatch(slot, &turn)
+        turn.schedule.flushLater(self)
     }
 
-    /// All parts of a batch are in.
-    private func arrived(_ place: Int, _ turn: inout Turn) {
-        guard let flight = self.feed.indexes[place].flight else { return }
-        self.feed.indexes[place].flight = nil
-        turn.indexWindow.arrived(flight.sequence)
-        switch self.feed.indexes[place].phase {
+    /// Advances an index's cursor or phase after all parts of its batch were applied.
+    private func completeIndexBatch(_ slot: Int, _ turn: inout Turn) {
+        guard let flight = self.feed.indexes[slot].inFlight else { return }
+        self.feed.indexes[slot].inFlight = nil
+        turn.indexWindow.release(flight.sequence)
+        switch self.feed.indexes[slot].phase {
         case .backfilling:
-            self.feed.indexes[place].phase =
+            self.feed.indexes[slot].phase =
                 flight.next.map { .backfilling(after: $0) } ?? .closing
-        case .closing: self.feed.indexes[place].phase = .closed
+        case .closing: self.feed.indexes[slot].phase = .closed
         case .closed: break
         case .following:
-            self.feed.indexes[place].read = flight.upTo
-            self.feed.indexes[place].unrecorded += 1
-            let id = self.feed.indexes[place].id
-            turn.indexLag.applied(id, flight.committedAt, now: turn.now)
+            self.feed.indexes[slot].read = flight.upTo
+            self.feed.indexes[slot].unrecorded += 1
+            let id = self.feed.indexes[slot].id
+            turn.indexLag.recordApplied(id, flight.committedAt, now: turn.now)
         }
     }
 
-    /// Puts on record how far an index is: the log is kept from there on.
-    public func recordIndex(_ id: TableID, isUrgent: Bool = false, _ turn: inout Turn) {
-        guard let place = self.place(of: id) else { return }
-        let reader = self.feed.indexes[place]
+    /// Proposes an index's cursor, from which the log is retained.
+    public func recordIndexCursor(_ id: TableID, isUrgent: Bool = false, _ turn: inout Turn) {
+        guard let slot = self.feederSlot(of: id) else { return }
+        let reader = self.feed.indexes[slot]
         let isOld = isUrgent || turn.now.since(reader.recordedAt) >= GroupTiming.indexRecord
         let isFar =
             reader.read - min(reader.recorded, reader.read) >= turn.settings.logRetained / 4
@@ -305,20 +305,20 @@ extension PartitionReplica {
             isFar || isOld && reader.unrecorded > 0
         else { return }
         var reached = reader.read
-        if turn.settings.bug == .indexRecordedEarly, let flight = reader.flight {
+        if turn.settings.bug == .indexRecordedEarly, let flight = reader.inFlight {
             reached = flight.upTo
         }
         let proposal = self.partition.proposal(movingIndex: id, to: reached)
         guard (try? self.propose(proposal, &turn)) != nil else { return }
-        self.feed.indexes[place].recorded = reader.read
-        self.feed.indexes[place].recordedAt = turn.now
-        self.feed.indexes[place].unrecorded = 0
+        self.feed.indexes[slot].recorded = reader.read
+        self.feed.indexes[slot].recordedAt = turn.now
+        self.feed.indexes[slot].unrecorded = 0
     }
 
-    /// What every reader has read is not kept in memory.
+    /// Evicts the cached entries that every reader has read.
     public func trimFeed() { self.feed.trim() }
 
-    /// A leader whose indexes are not up to date looks at them again.
+    /// Schedules a flush if any index has pending work.
     public func tickIndexes(_ turn: inout Turn) {
         guard !self.feed.indexes.isEmpty else { return }
         let applied = self.raft.appliedIndex.value
@@ -329,18 +329,18 @@ extension PartitionReplica {
 
     // MARK: Progress
 
-    /// Whether the table's indexes have what its new replica was given, as far as this partition
-    /// goes.
+    /// Returns whether the indexes contain the items that a new table replica loaded into this
+    /// partition.
     public func hasIndexed(_ indexes: [TableID]) -> Bool {
-        let goal = self.filledAt ?? self.raft.appliedIndex.value
-        self.filledAt = goal
-        return indexes.allSatisfy { self.feed.hasFed($0, through: goal) || self.isPaused($0) }
+        let goal = self.backfilledAt ?? self.raft.appliedIndex.value
+        self.backfilledAt = goal
+        return indexes.allSatisfy { self.feed.hasIndexed($0, through: goal) || self.isPaused($0) }
     }
 
     /// Whether an index has its backfill, and the writes that were applied during the backfill.
     public func hasCaughtUp(_ index: TableID) -> Bool {
-        guard let place = self.place(of: index) else { return false }
-        return self.feed.hasFed(index, through: self.feed.indexes[place].catchUpTarget)
+        guard let slot = self.feederSlot(of: index) else { return false }
+        return self.feed.hasIndexed(index, through: self.feed.indexes[slot].catchUpTarget)
             || self.isPaused(index)
     }
 
@@ -354,13 +354,13 @@ extension PartitionReplica {
     /// An index that is being backfilled does not count, because clients cannot read it yet.
     /// Neither does a paused one.
     public func indexesContain(entry: UInt64) -> Bool {
-        guard !self.isSpent else { return true }
+        guard !self.isFullyConsumed else { return true }
         return self.partition.indexes.allSatisfy { index in
-            guard let place = self.place(of: index.id) else {
+            guard let slot = self.feederSlot(of: index.id) else {
                 return !index.isBackfilled || index.cursor >= entry
             }
-            return self.feed.indexes[place].phase != .following
-                || self.feed.indexes[place].read >= entry || self.feed.indexes[place].isPaused
+            return self.feed.indexes[slot].phase != .following
+                || self.feed.indexes[slot].read >= entry || self.feed.indexes[slot].isPaused
         }
     }
 
@@ -370,7 +370,7 @@ extension PartitionReplica {
         return self.indexesContain(entry: applied) ? nil : applied
     }
 
-    /// How far each of the indexes is.
+    /// The progress of each index.
     public var indexProgress: [IndexProgress] {
         let applied = self.raft.appliedIndex.value
         return self.feed.indexes.map { reader in
@@ -383,25 +383,24 @@ extension PartitionReplica {
             return IndexProgress(
                 id: reader.id,
                 backlogEntries: applied - min(applied, reader.read),
-                oldest: reader.flight?.committedAt.first,
+                oldest: reader.inFlight?.committedAt.first,
                 isBackfilling: reader.phase != .following,
                 backfilledTo: reader.backfilledTo,
-                isDrained: reader.phase == .following && reader.flight == nil
+                isDrained: reader.phase == .following && reader.inFlight == nil
                     && reader.read == applied,
                 text: "\(reader.definition.name) \(phase) from \(reader.start), read \(reader.read)"
-                    + (reader.flight == nil ? "" : ", a batch under way")
+                    + (reader.inFlight == nil ? "" : ", a batch under way")
             )
         }
     }
 
     // MARK: At the index
 
-    /// Whether a replica of an index's partition has what the index is to hold from the beginning;
-    /// for good, once it has.
+    /// Returns whether this index replica has applied its backfill, and caches the result.
     ///
-    /// The index is called active once the leaders of its partitions have that. A replica that is
-    /// behind would show that items are not there which always were.
-    public func takesBackfill(isExpected: Bool) -> Bool {
+    /// An index becomes active once its leaders have the backfill. A lagging replica must not serve
+    /// reads, because it would omit items that have always existed.
+    public func checkBackfill(isExpected: Bool) -> Bool {
         self.holdsBackfill = !isExpected || self.partition.hasBackfill
         return self.holdsBackfill
     }

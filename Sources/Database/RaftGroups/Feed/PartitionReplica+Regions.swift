@@ -4,86 +4,87 @@ import PartitionStore
 public import Primitives
 import Raft
 
-/// A partition's changes on their way to the other regions of its table.
+/// Replicates a partition's committed changes to the other regions of its table.
 extension PartitionReplica {
-    // MARK: Who reads
+    // MARK: Readers
 
-    /// The catalog names other readers: the replica that leads serves them from now on.
-    public func follow(_ readers: Readership, _ turn: inout Turn) {
+    /// Applies the catalog's new list of readers, and opens them if this replica leads.
+    public func updateReaders(_ readers: FeedSubscribers, _ turn: inout Turn) {
         self.readers = readers
         self.partition.descriptor.isGlobal = readers.isGlobal
         guard self.raft.isLeader else { return }
         self.openReaders(&turn)
     }
 
-    /// Who is to read what this replica, which is new here, will lead.
-    public func expect(_ readers: Readership) { self.readers = readers }
+    /// Sets the readers of a new replica without opening them.
+    public func setInitialReaders(_ readers: FeedSubscribers) { self.readers = readers }
 
-    /// The regions that are owed the partition's changes.
+    /// The regions that must receive the partition's changes.
     ///
-    /// A closed parent must not give its items to a region that joined later: its heirs may have
-    /// deleted some without a trace.
-    var regionsToFeed: [Readership.Region] {
+    /// A closed parent must not send its items to a region that joined later, because its children
+    /// may have deleted some without leaving tombstones.
+    var destinationRegions: [FeedSubscribers.Region] {
         switch self.partition.stage {
         case .open: return self.readers.regions
         case .inheriting: return []
         case .closed:
-            let owed = self.isSpent ? [] : self.partition.handover?.regions ?? []
+            let owed = self.isFullyConsumed ? [] : self.partition.transfer?.regions ?? []
             return self.readers.regions.filter { owed.contains(.init($0.region, since: $0.joined)) }
         }
     }
 
-    /// Opens a stream to each other region of the table, from where the partition's record says.
+    /// Opens a replication stream to each other region, starting at its recorded cursor.
     ///
-    /// Not before the leader has applied what former ones recorded: the log may be dropped up to
-    /// the last of their cursors.
-    func openRegions(_ turn: inout Turn) {
+    /// The leader must first apply its predecessors' entries, because the log may be compacted up
+    /// to the last cursor that they recorded.
+    func openRegionReaders(_ turn: inout Turn) {
         guard self.partition.isLeading, self.partition.descriptor.entriesOf == nil else { return }
-        let wanted = self.regionsToFeed
-        self.feed.regions.removeAll { reader in !wanted.contains { reader.isOf($0) } }
-        for region in wanted where !self.feed.regions.contains(where: { $0.isOf(region) }) {
-            self.feed.regions.append(self.reader(for: region, &turn))
+        let wanted = self.destinationRegions
+        self.feed.regions.removeAll { reader in !wanted.contains { reader.matches($0) } }
+        for region in wanted where !self.feed.regions.contains(where: { $0.matches(region) }) {
+            self.feed.regions.append(self.makeReader(for: region, &turn))
         }
-        for place in self.feed.regions.indices { self.followKeyPauses(place, turn) }
-        self.forgetCursors(&turn)
+        for index in self.feed.regions.indices { self.applyKeyPauses(index, turn) }
+        self.removeUnusedCursors(&turn)
         turn.schedule.markDirty(self)
     }
 
-    private func reader(for region: Readership.Region, _ turn: inout Turn) -> RegionReader {
+    private func makeReader(for region: FeedSubscribers.Region, _ turn: inout Turn) -> RegionReplicator {
         let partition = self.partition
         let known = partition.cursor(to: region.region, since: region.joined)
-        // What was applied in this turn does not show in the store yet, so it is not part of a
-        // backfill: the stream brings it.
-        let start = known ?? partition.settled
+        // Entries applied in this turn are not visible in the store yet, so the stream sends them
+        // instead of the backfill.
+        let start = known ?? partition.storeCursor
         let unknown = region.isActive ? ChangeTotals() : start.totals
-        var reader = RegionReader(
+        var reader = RegionReplicator(
             region: region.region,
             joined: region.joined,
             stream: OutboundStream(from: start),
             backlog: BacklogMeter(from: known?.totals ?? unknown)
         )
         if known == nil {
-            // What a region wrote that has left since is nobody's but of those who have it.
+            // Every region sends the writes of regions that have left, since no origin remains to
+            // do so.
             reader.backfill = Backfill(
-                besides: region.isSponsored ? [] : self.readers.regions.map(\.membership),
+                besides: region.needsFullBackfill ? [] : self.readers.regions.map(\.membership),
                 start: start,
                 firstChunk: turn.random.next() >> 1
             )
         }
         if partition.totals > reader.backlog.acknowledged {
-            // The oldest of these was committed no later than now; the log knows when.
-            reader.backlog.committed(partition.totals, at: turn.now)
+            // Use now as an upper bound on the oldest commit time, then refine it from the log.
+            reader.backlog.recordCommit(partition.totals, at: turn.now)
             if let first = self.firstChange(after: start) {
-                reader.backlog.found(ordinal: first.ordinal, committedAt: first.committedAt)
+                reader.backlog.recordEarlierCommit(ordinal: first.ordinal, committedAt: first.committedAt)
             }
         }
         reader.stream.isPaused = turn.peers.isPaused(self.readers.table, to: region.region)
         reader.stream.bug = turn.settings.bug
-        self.restoreEarly(&reader)
+        self.restoreEarlyChanges(&reader)
         return reader
     }
 
-    /// The first change behind a cursor that the log holds; nil when other entries hide it.
+    /// Returns the first change after a cursor, or nil if a bounded search finds none.
     private func firstChange(after cursor: ReplicationCursor) -> RemoteChange? {
         var next = LogIndex(cursor.index + 1)
         for _ in 0..<64 {
@@ -103,88 +104,88 @@ extension PartitionReplica {
         return nil
     }
 
-    /// The log need not be kept for a region that left the table.
-    private func forgetCursors(_ turn: inout Turn) {
-        guard self.serves else { return }
-        for cursor in self.partition.outbound where !cursor.isForgotten {
+    /// Removes the cursors of regions that left the table, so that the log can be compacted.
+    private func removeUnusedCursors(_ turn: inout Turn) {
+        guard self.isReadyLeader else { return }
+        for cursor in self.partition.outbound where !cursor.isRemoved {
             let isNeeded = self.feed.regions.contains {
-                $0.isOf(cursor.destination, cursor.joined)
+                $0.matches(cursor.destination, cursor.joined)
             }
             guard !isNeeded else { continue }
-            // Without leadership the next leader does it.
-            let proposal = self.partition.proposal(recording: .forgotten(cursor.destination))
+            // If the proposal fails because leadership was lost, the next leader repeats it.
+            let proposal = self.partition.proposal(recording: .removed(cursor.destination))
             _ = try? self.propose(proposal, &turn)
             let reader = ReservedReader.region(cursor.destination)
-            if self.partition.readers[reader] != nil { _ = self.record(reader, at: nil, &turn) }
+            if self.partition.readers[reader] != nil { _ = self.proposeReservedCheckpoint(reader, at: nil, &turn) }
         }
     }
 
     // MARK: Sending
 
-    /// Ships what other regions lack, as far as their windows allow.
-    public func feedRegions(_ turn: inout Turn) {
-        guard self.serves else { return }
+    /// Sends pending changes to each region, as far as its window allows.
+    public func replicateToRegions(_ turn: inout Turn) {
+        guard self.isReadyLeader else { return }
         let applied = self.raft.appliedIndex.value
         var shared: OutboundBatch?
-        for place in self.feed.regions.indices {
-            if self.feed.regions[place].poll(applied: applied, now: turn.now) {
-                if self.feed.regions[place].backfill != nil { self.sendBackfill(place, &turn) }
-                self.sendChanges(place, &shared, &turn)
-                if self.feed.regions[place].early.isActive { self.sendEarly(place, &turn) }
+        for index in self.feed.regions.indices {
+            if self.feed.regions[index].poll(applied: applied, now: turn.now) {
+                if self.feed.regions[index].backfill != nil { self.sendBackfill(index, &turn) }
+                self.sendChanges(index, &shared, &turn)
+                if self.feed.regions[index].early.isActive { self.sendEarlyChanges(index, &turn) }
             }
             let now = turn.now
-            guard self.feed.regions[place].settle(&turn.regionWindow, now: now) else { continue }
-            self.recordCursor(place, &turn)
-            if self.feed.regions[place].early.isUnrecorded,
-                turn.now.since(self.feed.regions[place].early.recordedAt) >= GroupTiming.earlyRecord
+            guard self.feed.regions[index].updateProgress(&turn.regionWindow, now: now) else { continue }
+            self.recordCursor(index, &turn)
+            if self.feed.regions[index].early.isUnrecorded,
+                turn.now.since(self.feed.regions[index].early.recordedAt) >= GroupTiming.earlyRecord
             {
-                self.recordEarly(place, &turn)
+                self.recordEarlyChanges(index, &turn)
             }
         }
         self.feed.trim()
     }
 
     /// Sends a region the entries after its cursor; `shared` is a batch that regions may reuse.
-    private func sendChanges(_ place: Int, _ shared: inout OutboundBatch?, _ turn: inout Turn) {
-        guard self.feed.regions[place].backfill == nil else { return }
-        if self.feed.regions[place].stream.timeout(now: turn.now) { self.tryAnother(place, &turn) }
+    private func sendChanges(_ index: Int, _ shared: inout OutboundBatch?, _ turn: inout Turn) {
+        guard self.feed.regions[index].backfill == nil else { return }
+        if self.feed.regions[index].stream.rewindIfTimedOut(now: turn.now) { self.rotateDestinationNode(index, &turn) }
         let applied = self.raft.appliedIndex
         var verdict: ((RemoteChange) -> ChangeCollector.Verdict)?
-        if self.feed.regions[place].early.isActive {
-            guard !self.feed.regions[place].isBlocked else { return }
-            verdict = { self.feed.regions[place].verdict(on: $0, self.partition.descriptor.schema) }
+        if self.feed.regions[index].early.isActive {
+            guard !self.feed.regions[index].isBlocked else { return }
+            verdict = { self.feed.regions[index].verdict(on: $0, self.partition.descriptor.schema) }
         }
-        while self.feed.regions[place].stream.read.index < applied.value,
-            let plan = self.feed.regions[place].stream.batchToSend(
+        while self.feed.regions[index].stream.read.index < applied.value,
+            let plan = self.feed.regions[index].stream.batchToSend(
                 now: turn.now,
                 lastCommitted: applied.value,
                 ignoresPause: verdict != nil
             )
         {
-            guard let node = self.node(for: place, &turn), self.hasRoom(place, &turn) else {
+            guard let node = self.destinationNode(for: index, &turn), self.hasWindowSpace(index, &turn) else {
                 return
             }
-            let pace = self.pace(to: self.feed.regions[place].region, turn)
-            let isShareable = verdict == nil && pace == nil && self.feed.recent.reaches(plan.from)
-            let start = self.feed.regions[place].stream.read
+            let pace = self.pace(to: self.feed.regions[index].region, turn)
+            let isShareable = verdict == nil && pace == nil && self.feed.recent.hasEntries(from: plan.from)
+            let start = self.feed.regions[index].stream.read
             let batch: OutboundBatch
             if isShareable, let shared, shared.plan == plan, shared.start == start {
                 batch = shared
             } else {
-                guard let read = self.read(plan, after: start, pace, verdict, &turn) else { return }
+                guard let read = self.readBatch(plan, after: start, pace, verdict, &turn) else { return }
                 batch = read
                 if isShareable { shared = read }
             }
-            if batch.isBlocked { self.feed.regions[place].early.blockedAt = batch.cursor.index + 1 }
-            guard self.send(batch, place, to: node, &turn), !batch.isBlocked else { return }
+            if batch.isBlocked { self.feed.regions[index].early.blockedAt = batch.cursor.index + 1 }
+            guard self.send(batch, index, to: node, &turn), !batch.isBlocked else { return }
         }
     }
 
     /// Reads and encodes the planned changes; returns nil and fails the turn if the log is corrupt.
-    private func read(
-        _ plan: OutboundStream.Plan,
+    private func readBatch(
+        _ plan: OutboundStream.BatchPlan,
         after start: ReplicationCursor,
-        _ pace: ChangeCollector.Pace?,
+        _ pace: ChangeCollector.DelayPolicy?,
         _ verdict: ((RemoteChange) -> ChangeCollector.Verdict)?,
         _ turn: inout Turn
     ) -> OutboundBatch? {
@@ -196,7 +197,7 @@ extension PartitionReplica {
                 bytesMax: plan.bytesMax,
                 self.stored.log
             ) { (index, payload) throws(StoreError) in
-                try collector.take(payload, at: index, verdict: verdict)
+                try collector.collect(payload, at: index, verdict: verdict)
                 return !collector.isDone
             }
         } catch {
@@ -212,174 +213,173 @@ extension PartitionReplica {
         return OutboundBatch(plan, after: start, collector, batch)
     }
 
-    /// Whether the node's other partitions leave room for a batch.
-    func hasRoom(_ place: Int, _ turn: inout Turn) -> Bool {
-        if turn.regionWindow.admits(&self.feed.regions[place]) { return true }
+    /// Returns whether the node's shared window has space for another batch.
+    func hasWindowSpace(_ index: Int, _ turn: inout Turn) -> Bool {
+        if turn.regionWindow.admits(&self.feed.regions[index]) { return true }
         if turn.settings.bug == .windowNotShared { return true }
-        // Who has something under way goes on with its answer.
-        if self.feed.regions[place].counted == 0 { turn.schedule.lookAgain(self) }
+        // A reader with a batch in flight is woken by the response instead.
+        if self.feed.regions[index].windowBytes == 0 { turn.schedule.flushLater(self) }
         return false
     }
 
-    /// - Returns: whether the stream may go on at once.
-    private func send(_ batch: OutboundBatch, _ place: Int, to node: NodeID, _ turn: inout Turn)
+    /// Sends a batch, and returns whether the next one may follow immediately.
+    private func send(_ batch: OutboundBatch, _ index: Int, to node: NodeID, _ turn: inout Turn)
         -> Bool
     {
-        if let instant = batch.heldUntil { self.feed.regions[place].stream.hold(until: instant) }
+        if let instant = batch.heldUntil { self.feed.regions[index].stream.hold(until: instant) }
         guard batch.cursor.index >= batch.plan.from else {
             if batch.heldUntil != nil || batch.isBlocked { return false }
-            if batch.plan.from <= self.logEnds.base.index.value,
+            if batch.plan.from <= self.logBounds.base.index.value,
                 turn.settings.bug != .logDroppedBeforeCursor
             {
-                // The log does not reach back so far: the region is given everything.
-                self.restart(place, &turn)
+                // The entries were compacted, so the region needs a full backfill.
+                self.restartWithBackfill(index, &turn)
             }
-            // Else the store does not show the turn's own entries; the next turn goes on.
+            // Otherwise the entries belong to this turn and become readable in the next.
             return false
         }
         guard var encoded = batch.encoded else {
-            self.feed.regions[place].stream.skipped(upTo: batch.cursor.index)
+            self.feed.regions[index].stream.skip(upTo: batch.cursor.index)
             return true
         }
         if let (ordinal, committedAt) = batch.oldest {
-            self.feed.regions[place].backlog.found(ordinal: ordinal, committedAt: committedAt)
+            self.feed.regions[index].backlog.recordEarlierCommit(ordinal: ordinal, committedAt: committedAt)
         }
-        if self.feed.regions[place].stream.takeSkip() { encoded = batch.withoutChanges }
-        let isNeeded = self.feed.regions[place].stream.willSend(
+        if self.feed.regions[index].stream.takeSkip() { encoded = batch.withoutChanges }
+        let isNeeded = self.feed.regions[index].stream.willSend(
             upTo: batch.cursor,
             bytes: batch.bytes,
             now: turn.now
         )
-        if isNeeded { self.ship(encoded, self.partition.range, place, to: node, chunk: 0, &turn) }
+        if isNeeded { self.ship(encoded, self.partition.range, index, to: node, chunk: 0, &turn) }
         return true
     }
 
     func ship(
         _ batch: ChangeBatch,
-        _ place: Int,
+        _ index: Int,
         to node: NodeID,
         chunk: UInt64,
         _ turn: inout Turn
     ) {
-        self.ship(batch.encoded, batch.range, place, to: node, chunk: chunk, &turn)
+        self.ship(batch.encoded, batch.range, index, to: node, chunk: chunk, &turn)
     }
 
     private func ship(
         _ batch: [UInt8],
         _ range: KeyRange,
-        _ place: Int,
+        _ index: Int,
         to node: NodeID,
         chunk: UInt64,
         _ turn: inout Turn
     ) {
-        let joined = self.feed.regions[place].joined
-        let shipment = Shipment(
+        let joined = self.feed.regions[index].joined
+        let shipment = ReplicationSend(
             joined: joined,
             range: range,
             node: node,
             chunk: chunk,
             batch: batch
         )
-        turn.ask(.ship(shipment, self))
+        turn.emit(.replicate(shipment, self))
     }
 
-    /// The node that led the partition there last, else any that is connected.
-    func node(for place: Int, _ turn: inout Turn) -> NodeID? {
-        if let leader = self.feed.regions[place].leader, turn.peers.isConnected(to: leader) {
+    /// Returns the last known leader in a reader's region, or else any connected node there.
+    func destinationNode(for index: Int, _ turn: inout Turn) -> NodeID? {
+        if let leader = self.feed.regions[index].leader, turn.peers.isConnected(to: leader) {
             return leader
         }
-        let region = self.feed.regions[place].region
-        let node = turn.peers.reachable(in: region, &turn.random)
-        self.feed.regions[place].leader = node
+        let region = self.feed.regions[index].region
+        let node = turn.peers.randomConnectedNode(in: region, &turn.random)
+        self.feed.regions[index].leader = node
         return node
     }
 
-    /// No answer came: another node may lead there by now, or be reached; or the link is only slow.
-    func tryAnother(_ place: Int, _ turn: inout Turn) {
-        let (region, silent) = (self.feed.regions[place].region, self.feed.regions[place].leader)
-        self.feed.regions[place].leader = silent.flatMap {
-            turn.peers.reachable(in: region, after: $0)
+    /// Switches to the region's next node after a timeout, in case the leader changed or failed.
+    func rotateDestinationNode(_ index: Int, _ turn: inout Turn) {
+        let (region, silent) = (self.feed.regions[index].region, self.feed.regions[index].leader)
+        self.feed.regions[index].leader = silent.flatMap {
+            turn.peers.nextConnectedNode(in: region, after: $0)
         }
     }
 
-    func recordCursor(_ place: Int, isUrgent: Bool = false, _ turn: inout Turn) {
-        guard self.feed.regions[place].backfill == nil,
-            self.feed.regions[place].stream.acknowledged.index
-                > self.feed.regions[place].stream.recorded.index,
-            let cursor = self.feed.regions[place].stream.cursorToRecord(
+    func recordCursor(_ index: Int, isUrgent: Bool = false, _ turn: inout Turn) {
+        guard self.feed.regions[index].backfill == nil,
+            self.feed.regions[index].stream.acknowledged.index
+                > self.feed.regions[index].stream.recorded.index,
+            let cursor = self.feed.regions[index].stream.cursorToRecord(
                 now: turn.now,
                 isUrgent: isUrgent
             )
         else { return }
-        let record = self.feed.regions[place].record(cursor)
+        let record = self.feed.regions[index].cursorRecord(cursor)
         let proposal = self.partition.proposal(recording: record)
         guard (try? self.propose(proposal, &turn)) != nil else { return }
-        self.feed.regions[place].stream.recordProposed(cursor, now: turn.now)
+        self.feed.regions[index].stream.didProposeCursor(cursor, now: turn.now)
         turn.schedule.markDirty(self)
     }
 
-    func pace(to region: RegionID, _ turn: Turn) -> ChangeCollector.Pace? {
+    func pace(to region: RegionID, _ turn: Turn) -> ChangeCollector.DelayPolicy? {
         guard !turn.settings.replicationDelay.isNone else { return nil }
-        let way = self.id.number << 8 | UInt64(region.rank)
-        return .init(turn.settings.replicationDelay, way: way, now: turn.now)
+        let link = self.id.number << 8 | UInt64(region.rank)
+        return .init(turn.settings.replicationDelay, link: link, now: turn.now)
     }
 
-    // MARK: Answers
+    // MARK: Responses
 
-    /// A region's partition with these `keys` answered changes that were shipped to it; `leader`
-    /// leads it.
+    /// Handles the response of the remote partition that owns `keys` and is led by `leader`.
     ///
-    /// Where several share the keys of this one, the region is as far as the last of them.
-    public func shipped(
-        to region: RegionID,
-        _ joined: Stamp,
-        _ outcome: ShipmentOutcome,
+    /// If several remote partitions cover this one, the region's progress is that of the slowest.
+    public func handleReplicationResponse(
+        from region: RegionID,
+        joined: HybridTimestamp,
+        outcome: ReplicationOutcome,
         keys: KeyRange,
         leader: NodeID,
         _ turn: inout Turn
     ) {
         guard self.raft.isLeader,
-            let place = self.feed.regions.firstIndex(where: { $0.isOf(region, joined) })
+            let index = self.feed.regions.firstIndex(where: { $0.matches(region, joined) })
         else { return }
         let range = self.partition.range
-        // Always the same one, so that batches do not overtake each other on different ways.
-        if outcome != .untaken, keys.contains(range.start) {
-            self.feed.regions[place].leader = leader
+        // Always use the first partition's leader, so that batches take one route and stay in
+        // order.
+        if outcome != .notAccepted, keys.contains(range.start) {
+            self.feed.regions[index].leader = leader
         }
         switch outcome {
-        case .untaken:
-            self.feed.regions[place].stream.arrivedUntaken()
-            self.feed.regions[place].backfill?.arrivedUntaken(now: turn.now)
-            self.feed.regions[place].early.retry(by: turn.now + GroupTiming.backfillRetry)
+        case .notAccepted:
+            self.feed.regions[index].stream.handleReceiverUnavailable()
+            self.feed.regions[index].backfill?.capBackoff(now: turn.now)
+            self.feed.regions[index].early.retry(by: turn.now + GroupTiming.backfillRetry)
         case .applied(let ordinal):
-            let have = self.feed.regions[place].received(ordinal, for: keys, of: range)
-            self.feed.regions[place].stream.acknowledged(upTo: have)
+            let have = self.feed.regions[index].recordAcknowledgement(ordinal, for: keys, of: range)
+            self.feed.regions[index].stream.acknowledge(upTo: have)
         case .gap(let ordinal, let sentAt):
-            let have = self.feed.regions[place].received(ordinal, for: keys, of: range)
-            if !self.feed.regions[place].stream.gapReported(have: have, sentAt: sentAt) {
-                self.restart(place, &turn)
+            let have = self.feed.regions[index].recordAcknowledgement(ordinal, for: keys, of: range)
+            if !self.feed.regions[index].stream.handleGap(have: have, sentAt: sentAt) {
+                self.restartWithBackfill(index, &turn)
             }
         case .appliedChunk(let chunk):
-            self.feed.regions[place].early.acknowledge(chunk, for: keys, of: range)
-            guard self.feed.regions[place].backfill?.isIn(chunk, for: keys, of: range) == true
+            self.feed.regions[index].early.acknowledge(chunk, for: keys, of: range)
+            guard self.feed.regions[index].backfill?.acknowledge(chunk, for: keys, of: range) == true
             else { break }
-            self.chunkApplied(place, &turn)
-        case .made(let question, let partition, let changes):
-            self.horizon?.heard(question, from: self.feed.regions[place], partition, keys, changes)
+            self.advanceBackfill(index, &turn)
+        case .changeCount(let query, let partition, let changes):
+            self.horizon?.recordResponse(to: query, from: self.feed.regions[index], partition: partition, keys: keys, changes: changes)
         }
         turn.schedule.markDirty(self)
     }
 
-    /// The region has lost what it had acknowledged (its table was made anew): it is given
-    /// everything again.
-    private func restart(_ place: Int, _ turn: inout Turn) {
-        let start = self.partition.settled
-        self.feed.regions[place].stream.restart(from: start)
-        self.feed.regions[place].receipts = KeyLevels()
-        let early = exchange(&self.feed.regions[place].early, with: EarlyChanges())
-        self.feed.regions[place].early.isUnrecorded = early.isUnrecorded || !early.delivered.isEmpty
-        self.followKeyPauses(place, turn)
-        self.feed.regions[place].backfill = Backfill(
+    /// Starts a full backfill, for example after the region lost changes that it had acknowledged.
+    private func restartWithBackfill(_ index: Int, _ turn: inout Turn) {
+        let start = self.partition.storeCursor
+        self.feed.regions[index].stream.restart(from: start)
+        self.feed.regions[index].receipts = KeyRangeProgress()
+        let early = exchange(&self.feed.regions[index].early, with: EarlyChanges())
+        self.feed.regions[index].early.isUnrecorded = early.isUnrecorded || !early.delivered.isEmpty
+        self.applyKeyPauses(index, turn)
+        self.feed.regions[index].backfill = Backfill(
             besides: [],
             start: start,
             firstChunk: turn.random.next() >> 1
@@ -389,35 +389,35 @@ extension PartitionReplica {
 
     // MARK: Backfill
 
-    private func sendBackfill(_ place: Int, _ turn: inout Turn) {
-        guard var backfill = self.feed.regions[place].backfill,
-            !self.feed.regions[place].stream.isPaused,
-            backfill.underWay == nil || backfill.retryAt <= turn.now
+    private func sendBackfill(_ index: Int, _ turn: inout Turn) {
+        guard var backfill = self.feed.regions[index].backfill,
+            !self.feed.regions[index].stream.isPaused,
+            backfill.inFlight == nil || backfill.retryAt <= turn.now
         else { return }
-        guard self.partition.showsTombstones else {
-            // Asked for again until the log takes it.
+        guard self.partition.keepsTombstonesCommitted else {
+            // Retried until the log accepts it.
             if let proposal = self.partition.tombstoneProposal {
                 _ = try? self.propose(proposal, &turn)
             }
             return
         }
-        if backfill.underWay == nil {
-            guard self.hasRoom(place, &turn) else { return }
+        if backfill.inFlight == nil {
+            guard self.hasWindowSpace(index, &turn) else { return }
             do throws(StoreError) {
-                backfill.underWay = try self.nextChunk(of: backfill, turn)
+                backfill.inFlight = try self.nextChunk(of: backfill, turn)
             } catch {
                 turn.failure = error
                 return
             }
-            backfill.patience = GroupTiming.backfillRetry
+            backfill.timeout = GroupTiming.backfillRetry
         } else if backfill.retryAt > .zero {
-            self.tryAnother(place, &turn)
-            backfill.patience = min(2 * backfill.patience, GroupTiming.backfillRetryMax)
+            self.rotateDestinationNode(index, &turn)
+            backfill.timeout = min(2 * backfill.timeout, GroupTiming.backfillRetryMax)
         }
-        guard let chunk = backfill.underWay, let node = self.node(for: place, &turn) else { return }
-        backfill.retryAt = turn.now + backfill.patience
-        self.feed.regions[place].backfill = backfill
-        self.ship(chunk.batch, place, to: node, chunk: backfill.chunk, &turn)
+        guard let chunk = backfill.inFlight, let node = self.destinationNode(for: index, &turn) else { return }
+        backfill.retryAt = turn.now + backfill.timeout
+        self.feed.regions[index].backfill = backfill
+        self.ship(chunk.batch, index, to: node, chunk: backfill.chunk, &turn)
     }
 
     private func nextChunk(
@@ -445,72 +445,72 @@ extension PartitionReplica {
         )
     }
 
-    private func chunkApplied(_ place: Int, _ turn: inout Turn) {
-        guard var backfill = self.feed.regions[place].backfill,
-            let sent = backfill.underWay
+    private func advanceBackfill(_ index: Int, _ turn: inout Turn) {
+        guard var backfill = self.feed.regions[index].backfill,
+            let sent = backfill.inFlight
         else { return }
         if let next = sent.next {
             backfill.after = next
             backfill.chunk += 1
-            backfill.underWay = nil
-            self.feed.regions[place].backfill = backfill
+            backfill.inFlight = nil
+            self.feed.regions[index].backfill = backfill
             return
         }
-        // On record, so that a new leader goes on from here and the region can be called active.
-        let record = self.feed.regions[place].record(backfill.start)
+        // Record the cursor, so that a new leader resumes here and the replica can become active.
+        let record = self.feed.regions[index].cursorRecord(backfill.start)
         let proposal = self.partition.proposal(recording: record)
         guard (try? self.propose(proposal, &turn)) != nil else { return }
-        self.feed.regions[place].backfill = nil
-        self.feed.regions[place].stream.restart(from: backfill.start)
+        self.feed.regions[index].backfill = nil
+        self.feed.regions[index].stream.restart(from: backfill.start)
     }
 
     // MARK: Time and links
 
-    /// A stream to another region was made anew, or a node there is gone: batches may be lost.
-    public func linkReset(to region: RegionID, _ turn: inout Turn) {
-        for place in self.feed.regions.indices where self.feed.regions[place].region == region {
-            self.feed.regions[place].stream.linkReset()
-            self.feed.regions[place].backfill?.retryAt = .zero
-            self.feed.regions[place].early.retry(by: .zero)
+    /// Schedules retransmission after a connection to a region was reopened or lost.
+    public func handleLinkReset(to region: RegionID, _ turn: inout Turn) {
+        for index in self.feed.regions.indices where self.feed.regions[index].region == region {
+            self.feed.regions[index].stream.handleLinkReset()
+            self.feed.regions[index].backfill?.retryAt = .zero
+            self.feed.regions[index].early.retry(by: .zero)
             turn.schedule.markDirty(self)
         }
     }
 
-    /// Whether changes go to a node because it led the partition in its region.
-    public func ships(to node: NodeID) -> Bool { self.feed.regions.contains { $0.leader == node } }
+    /// Returns whether `node` is the current replication target in its region.
+    public func replicates(to node: NodeID) -> Bool { self.feed.regions.contains { $0.leader == node } }
 
-    /// Sends nothing to exactly the regions that are paused; the log keeps what is committed.
-    public func followPauses(_ turn: inout Turn) {
+    /// Pauses or resumes replication to each region; the log retains the unsent changes.
+    public func applyReplicationPauses(_ turn: inout Turn) {
         guard !self.feed.regions.isEmpty else { return }
-        for place in self.feed.regions.indices {
-            let region = self.feed.regions[place].region
+        for index in self.feed.regions.indices {
+            let region = self.feed.regions[index].region
             let isPaused = turn.peers.isPaused(self.readers.table, to: region)
-            self.feed.regions[place].stream.isPaused = isPaused
-            self.followKeyPauses(place, turn)
+            self.feed.regions[index].stream.isPaused = isPaused
+            self.applyKeyPauses(index, turn)
         }
         turn.schedule.markDirty(self)
     }
 
-    /// Changes that had to wait go on once they may.
-    public func releaseChanges(_ turn: inout Turn) {
-        for place in self.feed.regions.indices
-        where self.feed.regions[place].stream.release(now: turn.now) {
+    /// Resumes the streams whose replication delay has elapsed.
+    public func releaseDelayedChanges(_ turn: inout Turn) {
+        for index in self.feed.regions.indices
+        where self.feed.regions[index].stream.releaseHoldIfDue(now: turn.now) {
             turn.schedule.markDirty(self)
         }
     }
 
-    /// A leader with unacknowledged batches looks at its timers.
+    /// Schedules a flush if any region has unsent or unacknowledged changes.
     func tickRegions(_ turn: inout Turn) {
         guard !self.feed.regions.isEmpty else { return }
         let applied = self.raft.appliedIndex.value
-        if self.feed.regions.contains(where: { $0.isWaiting(applied: applied, now: turn.now) }) {
+        if self.feed.regions.contains(where: { $0.hasPendingWork(applied: applied, now: turn.now) }) {
             turn.schedule.markDirty(self)
         }
     }
 
     // MARK: Progress
 
-    /// What is committed here and not acknowledged, by region.
+    /// The committed but unacknowledged changes of each region.
     public var backlogs: [RegionBacklog] {
         self.feed.regions.map(RegionBacklog.init)
     }
@@ -518,36 +518,36 @@ extension PartitionReplica {
     /// Whether the next part of a backfill could be sent now.
     public var canContinueBackfill: Bool {
         self.feed.regions.contains {
-            $0.backfill != nil && $0.backfill?.underWay == nil && !$0.stream.isPaused
-        } && self.partition.showsTombstones
+            $0.backfill != nil && $0.backfill?.inFlight == nil && !$0.stream.isPaused
+        } && self.partition.keepsTombstonesCommitted
     }
 
-    /// Whether a region that joined has all that was there before.
-    public func hasFilled(_ region: RegionID, _ joined: Stamp) -> Bool {
-        self.feed.regions.contains { $0.isOf(region, joined) && $0.backfill == nil }
+    /// Returns whether a new region's backfill is complete and recorded.
+    public func hasBackfilled(_ region: RegionID, joined: HybridTimestamp) -> Bool {
+        self.feed.regions.contains { $0.matches(region, joined) && $0.backfill == nil }
             && self.partition.cursor(to: region, since: joined) != nil
     }
 
     /// Returns the token up to which a region has acknowledged the backfill; nil on a follower.
-    public func backfillPosition(to region: RegionID, _ joined: Stamp) -> UInt64? {
-        guard self.serves, let reader = self.feed.regions.first(where: { $0.isOf(region, joined) })
+    public func backfillPosition(to region: RegionID, _ joined: HybridTimestamp) -> UInt64? {
+        guard self.isReadyLeader, let reader = self.feed.regions.first(where: { $0.matches(region, joined) })
         else { return nil }
         guard let backfill = reader.backfill else { return .max }
         return backfill.after?.token ?? 0
     }
 
-    /// Whether a region has everything that was ever written here, while nobody may write any more.
-    public func hasPassedOnAll(to region: RegionID, _ joined: Stamp) -> Bool {
-        guard self.raft.appliedIndex == self.logEnds.last.index, self.partition.isFreeOfMarks
+    /// Returns whether a region has every write of this partition; writes must already be blocked.
+    public func hasReplicatedAll(to region: RegionID, joined: HybridTimestamp) -> Bool {
+        guard self.raft.appliedIndex == self.logBounds.last.index, self.partition.hasNoIntents
         else { return false }
         if self.partition.stage == .closed {
-            // Its heirs see to a region that it owes nothing, once they serve.
-            guard self.kin.isRetired else { return false }
-            let isOwed = self.regionsToFeed.contains { $0.region == region && $0.joined == joined }
+            // Once the children serve, they are responsible for regions that joined later.
+            guard self.lineage.isRetired else { return false }
+            let isOwed = self.destinationRegions.contains { $0.region == region && $0.joined == joined }
             guard isOwed else { return true }
         }
         return self.feed.regions.contains {
-            $0.isOf(region, joined) && $0.backfill == nil
+            $0.matches(region, joined) && $0.backfill == nil
                 && $0.stream.acknowledged.totals == self.partition.totals
         }
     }

@@ -3,31 +3,32 @@ public import PartitionStore
 public import Primitives
 import Raft
 
-/// A part of a shard, as its leader reads it.
+/// A page of records read from a shard.
 public struct StreamPage: Equatable, Sendable {
     public var records: [StreamRecord] = []
-    /// Where to go on; nil at the end of a shard that is closed.
+    /// The position at which to resume, or nil at the end of a closed shard.
     public var next: StreamPosition?
-    /// The log goes on behind the page: without a record it tells only that none is so near.
+    /// Whether more log entries follow, which is possible even if the page is empty.
     public var hasMore = false
 }
 
-/// Why a shard cannot be read from a place.
+/// An error in reading a shard.
 public enum StreamReadError: Error, Equatable, Sendable {
-    /// There is no such shard, or no longer.
+    /// The shard does not exist or was trimmed.
     case noShard
     case store(StoreError)
 }
 
-/// A partition's changes as streams: its committed log, read by whoever asks.
+/// Serves DynamoDB Streams from the partition's committed log.
 ///
-/// Such a reader has no cursor here. The shards on record say how far back the log is kept.
+/// Consumers have no cursor here. The recorded shards determine how much of the log is retained.
 extension PartitionReplica {
-    /// Makes the shards what the catalog wants, and lets those that are full or old give way, and
-    /// the one that the entry `rolls` has opened.
-    func openStreams(rolls: UInt64? = nil, _ turn: inout Turn) {
-        guard self.serves, self.partition.descriptor.entriesOf == nil else { return }
-        self.followStreamPause(&turn)
+    /// Opens and closes shards to match the catalog, and rolls over those that are full or old.
+    ///
+    /// `rolls` forces a rollover of the shard that started at that log index.
+    func reconcileShards(rolls: UInt64? = nil, _ turn: inout Turn) {
+        guard self.isReadyLeader, self.partition.descriptor.entriesOf == nil else { return }
+        self.applyStreamPause(&turn)
         var limits = turn.settings.shards
         // Records that a pause hides must not expire.
         if self.feed.streamHold?.position != nil {
@@ -43,10 +44,10 @@ extension PartitionReplica {
             turn.clocks
         )
         if let proposal { _ = try? self.propose(proposal, &turn) }
-        self.forgetReaders(partition, &turn)
+        self.removeUnusedCheckpoints(partition, &turn)
     }
 
-    /// All that the shards here tell, for checks; nil while the replica takes in a snapshot.
+    /// Returns the records of all shards for checks, or nil while a snapshot is being installed.
     public func streamedRecords() throws(StreamReadError) -> [StreamRecord]? {
         guard !self.isInstalling else { return nil }
         var records: [StreamRecord] = []
@@ -70,62 +71,63 @@ extension PartitionReplica {
     public var shards: [StreamShard] { self.partition.streams.all }
     /// The position from which a pause hides the stream's records.
     public var firstHidden: StreamPosition? { self.feed.streamHold?.position }
-    /// What they take.
+    /// The total size of the shards.
     public var shardBytes: UInt64 { self.partition.shardBytes }
 
-    /// Whether the log has opened the shard that the catalog wants: it binds every later leader.
-    public var keepsWantedStream: Bool {
+    /// Whether the log has opened the shard that the catalog specifies, which binds later leaders
+    /// too.
+    public var hasDesiredStream: Bool {
         guard let open = self.partition.streams.open else { return false }
         return self.readers.stream == .init(open.stream, open.images)
     }
 
-    /// The table was deleted, as far as anybody has told this replica: its items are nobody's.
+    /// Whether the table is deleted, according to the local catalog or the partition's log.
     public var isSealed: Bool {
-        // Asked at every write: what a class holds is copied first to be asked.
-        func ask(_ partition: inout Partition) -> Bool { partition.streams.isSealed }
-        return self.readers.isSealed || ask(&self.partition)
+        // Every write checks this. Passing the partition `inout` avoids copying it.
+        func read(_ partition: inout Partition) -> Bool { partition.streams.isSealed }
+        return self.readers.isSealed || read(&self.partition)
     }
 
-    /// The catalog here knows that the table was deleted, and the log does not: nor may its leader.
+    /// Whether the local catalog shows the table as deleted but the log, and perhaps the leader,
+    /// does not.
     public var awaitsSeal: Bool {
         self.readers.isSealed && !self.partition.streams.isSealed
     }
 
-    /// Takes in a follower's word that the table is gone: what waits here may be meant for another
-    /// table of its name, and must not hear of success.
-    public func end(_ turn: inout Turn) {
-        self.hasEnded = true
-        self.loseWaiters(&turn)
-    }
-
-    // MARK: Readers with a place on record
-
-    /// How far a reader has come under all leaders; nil for one that is new.
-    public func place(of reader: UInt64) -> ReaderPlace? { self.partition.readers[reader] }
-
-    /// Puts on record how far a reader has come.
+    /// Handles a follower's report that the table is deleted.
     ///
-    /// - Returns: false when that has to be tried again.
-    public func move(_ place: ReaderPlace, _ turn: inout Turn) -> Bool {
-        guard self.serves else { return false }
-        return (try? self.propose(self.partition.proposal(moving: place), &turn)) != nil
+    /// Waiting requests fail, because they may be meant for a new table of the same name.
+    public func markTableDeleted(_ turn: inout Turn) {
+        self.isTableDeleted = true
+        self.failWaiters(&turn)
     }
 
-    /// Forgets readers that the catalog does not name any more.
-    private func forgetReaders(_ partition: Partition, _ turn: inout Turn) {
-        for place in partition.readers.all
-        where place.catalog <= self.readers.version
-            && !self.readers.triggers.contains(place.reader)
+    // MARK: Reader checkpoints
+
+    /// Returns a reader's replicated checkpoint, or nil for a new reader.
+    public func checkpoint(of reader: UInt64) -> ReaderCheckpoint? { self.partition.readers[reader] }
+
+    /// Proposes a reader's checkpoint, or returns false if the caller must retry.
+    public func proposeCheckpoint(_ checkpoint: ReaderCheckpoint, _ turn: inout Turn) -> Bool {
+        guard self.isReadyLeader else { return false }
+        return (try? self.propose(self.partition.proposal(moving: checkpoint), &turn)) != nil
+    }
+
+    /// Removes the checkpoints of readers that the catalog no longer lists.
+    private func removeUnusedCheckpoints(_ partition: Partition, _ turn: inout Turn) {
+        for checkpoint in partition.readers.all
+        where checkpoint.catalog <= self.readers.version
+            && !self.readers.triggers.contains(checkpoint.reader)
         {
-            _ = try? self.propose(partition.proposal(forgetting: place.reader), &turn)
+            _ = try? self.propose(partition.proposal(removingReader: checkpoint.reader), &turn)
         }
     }
 
-    /// Reads changes of a shard that begins with a log entry, from a position on.
+    /// Reads records from `position` on, in the shard that starts at log index `start`.
     ///
-    /// Only what the store shows is told: what this turn applies may still be lost. Entries without
-    /// changes cost time, too: once it has read `logBytesMax` of the log, the page ends. It also
-    /// ends before the first record that a pause hides.
+    /// Only entries visible in the store are returned, because those applied in this turn may still
+    /// be lost. The page ends after `logBytesMax` bytes of log, even if they hold no changes, and
+    /// before the first record that a pause hides.
     public func page(
         ofShard start: UInt64,
         from position: StreamPosition,
@@ -183,22 +185,22 @@ extension PartitionReplica {
         }
     }
 
-    /// The last log entry of a shard that the store shows, and whether no other will follow it.
+    /// Returns a shard's last entry that is visible in the store, and whether the shard ends there.
     private func extent(
         ofShard start: UInt64
     ) throws(StreamReadError) -> (last: UInt64, isWhole: Bool) {
         guard let shard = self.partition.streams.all.first(where: { $0.start == start })
         else { throw .noShard }
-        let settled = self.partition.settled.index
+        let settled = self.partition.storeCursor.index
         guard let end = shard.end, end <= settled else { return (settled, false) }
         return (end - 1, true)
     }
 
-    /// A place in a shard before which all changes are older than a time.
+    /// Returns a position in a shard before which all changes are older than `time`.
     ///
-    /// `isFirst` tells whether those behind it are not. Times never fall along a log, so that it is
-    /// found by halving; a long stretch without changes ends the search, as it cannot be looked
-    /// through at once.
+    /// Times never decrease along a log, so this is a binary search. A long stretch without changes
+    /// ends it early. In that case `isFirst` is false, and older changes may still follow the
+    /// position.
     public func position(
         inShard start: UInt64,
         at time: WallTime,

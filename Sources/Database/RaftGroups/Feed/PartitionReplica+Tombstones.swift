@@ -2,15 +2,15 @@ import GlobalReplication
 import PartitionStore
 public import Primitives
 
-/// What deletions leave in a global table is dropped when no late write can contradict it any more.
+/// Collects a global table's tombstones once no delayed write can resurrect their items.
 extension PartitionReplica {
-    /// Goes through a slice of the partition, for tombstones with stamps before a time.
+    /// Scans the next slice of the partition for tombstones older than `before`.
     public func sweepTombstones(before: UInt64, every period: Nanoseconds, _ turn: inout Turn) {
         // The period may have become shorter.
         self.tombstones.nextAt = min(self.tombstones.nextAt, turn.now + period)
-        guard self.partition.tombstoneCount > 0, self.serves,
-            self.tombstones.nextAt <= turn.now, !self.readers.isBeingLeft, self.takesWrites,
-            !self.kin.awaitsRegions, self.horizon == nil || self.reachHorizon(&turn)
+        guard self.partition.tombstoneCount > 0, self.isReadyLeader,
+            self.tombstones.nextAt <= turn.now, !self.readers.hasLeavingRegion, self.acceptsWrites,
+            !self.lineage.awaitsRegions, self.horizon == nil || self.pollHorizon(&turn)
         else { return }
         let partition = self.partition
         do throws(StoreError) {
@@ -20,12 +20,12 @@ extension PartitionReplica {
                 turn.store
             )
             if let proposal = found.proposal {
-                // Nobody is asked while nothing is old.
+                // Query other regions only once an old tombstone is found.
                 guard self.horizon != nil || turn.settings.bug == .tombstoneDroppedByAge else {
                     self.horizon = TombstoneHorizon(
                         time: before,
                         changes: partition.totals.changes,
-                        question: turn.random.next()
+                        query: turn.random.next()
                     )
                     return
                 }
@@ -41,37 +41,38 @@ extension PartitionReplica {
         }
     }
 
-    /// Whether the horizon is reached; asks the regions of which that is not known.
-    private func reachHorizon(_ turn: inout Turn) -> Bool {
+    /// Returns whether the horizon is reached, and queries the regions that have not confirmed it.
+    private func pollHorizon(_ turn: inout Turn) -> Bool {
         guard let horizon = self.horizon else { return false }
         let (inbound, range) = (self.partition.inbound, self.partition.range)
         let awaited = self.feed.regions.indices.filter {
             !horizon.isReached(by: self.feed.regions[$0], range, inbound)
         }
-        guard !awaited.isEmpty, horizon.askAt <= turn.now else { return awaited.isEmpty }
-        self.horizon?.askAt = turn.now + GroupTiming.horizonRetry
-        let question = ChangeBatch(
+        guard !awaited.isEmpty, horizon.nextQueryAt <= turn.now else { return awaited.isEmpty }
+        self.horizon?.nextQueryAt = turn.now + GroupTiming.horizonRetry
+        let query = ChangeBatch(
             source: turn.settings.region,
             epoch: self.id.number,
             range: range,
-            extent: .question,
+            extent: .query,
             changes: []
         )
-        for place in awaited {
-            let reader = self.feed.regions[place]
-            // Any node: the one that led there may be silent by now.
-            guard horizon.mayAsk(reader), !reader.stream.isPaused,
-                let node = turn.peers.reachable(in: reader.region, &turn.random)
+        for index in awaited {
+            let reader = self.feed.regions[index]
+            // Pick any node, because the last known leader may be down.
+            guard horizon.canQuery(reader), !reader.stream.isPaused,
+                let node = turn.peers.randomConnectedNode(in: reader.region, &turn.random)
             else { continue }
-            self.ship(question, place, to: node, chunk: horizon.question, &turn)
+            self.ship(query, index, to: node, chunk: horizon.query, &turn)
         }
         return false
     }
 
-    /// How many changes were made here, for a region that asks; nil while more than these may be on
-    /// their way to it.
-    public func changesMade(for region: RegionID, _ turn: Turn) -> UInt64? {
-        guard self.leadsAlone(turn.peers, now: turn.now), !self.kin.awaitsRegions,
+    /// Returns the number of local changes for a region's horizon query.
+    ///
+    /// It returns nil while changes outside that count may still be in flight to the region.
+    public func localChangeCount(for region: RegionID, _ turn: Turn) -> UInt64? {
+        guard self.hasLeaderLease(turn.peers, now: turn.now), !self.lineage.awaitsRegions,
             self.feed.regions.contains(where: { $0.region == region && $0.backfill == nil })
         else { return nil }
         return self.partition.pending.totals.changes

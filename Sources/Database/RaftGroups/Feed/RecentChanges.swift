@@ -1,14 +1,14 @@
 /// A committed log entry kept in memory for the replicators.
 struct RecentEntry {
     var index: UInt64
-    /// Nil for an entry of consensus' own.
+    /// The command, or nil for an entry internal to Raft.
     var payload: [UInt8]?
 }
 
-/// What a partition applied lately, without a hole.
+/// A contiguous cache of a partition's most recently applied entries.
 ///
-/// Bounded, since a region can be cut off for as long as it likes: what is no longer here is read
-/// back from the log.
+/// It is bounded because a region can be unreachable indefinitely. Older entries are read from the
+/// log.
 struct RecentChanges {
     static let entriesMax = 4_096
     static let bytesMax = 4 << 20
@@ -20,14 +20,14 @@ struct RecentChanges {
     var count: Int { self.entries.count }
     var all: [RecentEntry] { self.entries }
 
-    /// The entries from an index on; nil when they reach not so far back.
+    /// Returns the entries from an index on, or nil if that index is no longer cached.
     func entries(from index: UInt64) -> ArraySlice<RecentEntry>? {
-        guard self.reaches(index) else { return nil }
+        guard self.hasEntries(from: index) else { return nil }
         return self.entries.dropFirst(Int(clamping: index - self.entries[0].index))
     }
 
     /// Whether the entries from an index on are in memory.
-    func reaches(_ index: UInt64) -> Bool {
+    func hasEntries(from index: UInt64) -> Bool {
         !self.entries.isEmpty && self.entries[0].index <= index
     }
 

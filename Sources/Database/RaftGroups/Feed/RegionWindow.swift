@@ -1,72 +1,72 @@
 import GlobalReplication
 import Primitives
 
-/// What all partitions that a node leads have on their way to each other region.
+/// Limits the bytes in flight from all of a node's partitions to each other region.
 ///
-/// Each has a window of its own, and they share one stream to a node. After an outage all have a
-/// backlog: together they would send more than a stream holds, which then breaks before anything
-/// has arrived, again and again.
+/// Each partition also has its own window, but they share one connection per node. After an outage,
+/// their combined backlog would repeatedly overflow and break that connection before anything
+/// arrived.
 struct RegionWindow {
     private let bytesMax: Int
-    /// By the region's rank.
+    /// The bytes in flight, indexed by region rank.
     private var bytes: [Int] = []
 
     init(bytesMax: Int) { self.bytesMax = bytesMax }
 
-    /// Whether a reader may send another batch.
+    /// Returns whether a replicator may send another batch.
     ///
-    /// Half of the room is for those with nothing under way, so that a single write does not wait
-    /// for the backlog of others.
-    mutating func admits(_ reader: inout RegionReader) -> Bool {
-        self.count(&reader)
-        let room = reader.counted == 0 ? self.bytesMax : self.bytesMax / 2
+    /// Half of the window is reserved for replicators with nothing in flight, so that a single
+    /// write does not wait for the backlog of other partitions.
+    mutating func admits(_ reader: inout RegionReplicator) -> Bool {
+        self.update(&reader)
+        let room = reader.windowBytes == 0 ? self.bytesMax : self.bytesMax / 2
         return self.bytes[Int(reader.region.rank)] < room
     }
 
-    /// Takes note of what a reader has under way by now.
-    mutating func count(_ reader: inout RegionReader) {
+    /// Updates the total with a replicator's current bytes in flight.
+    mutating func update(_ reader: inout RegionReplicator) {
         let rank = Int(reader.region.rank)
         while self.bytes.count <= rank { self.bytes.append(0) }
-        let bytes = reader.bytesUnderWay
-        self.bytes[rank] += bytes - reader.counted
-        reader.counted = bytes
+        let bytes = reader.bytesInFlight
+        self.bytes[rank] += bytes - reader.windowBytes
+        reader.windowBytes = bytes
     }
 
-    fileprivate mutating func forget() { self.bytes.removeAll(keepingCapacity: true) }
+    fileprivate mutating func reset() { self.bytes.removeAll(keepingCapacity: true) }
 }
 
-extension RegionReader {
-    fileprivate var bytesUnderWay: Int {
-        self.stream.inFlightBytes + (self.backfill?.underWay?.bytes ?? 0)
+extension RegionReplicator {
+    fileprivate var bytesInFlight: Int {
+        self.stream.inFlightBytes + (self.backfill?.inFlight?.bytes ?? 0)
             + (self.early.batches.isEmpty ? 0 : self.early.bytesSent)
     }
 }
 
 extension GroupTable {
-    /// Counts anew what is under way: only whoever sent last may have gone beyond the window.
+    /// Recounts the bytes in flight and checks that only the last sender exceeds the window.
     public func checkWindows(bytesMax: Int) -> [String] {
-        var ways: [(all: Int, most: Int)] = []
+        var links: [(all: Int, most: Int)] = []
         for case let group? in self.partitions {
             for reader in group.feed.regions {
-                let (rank, bytes) = (Int(reader.region.rank), reader.bytesUnderWay)
-                while ways.count <= rank { ways.append((0, 0)) }
-                ways[rank] = (ways[rank].all + bytes, max(ways[rank].most, bytes))
+                let (rank, bytes) = (Int(reader.region.rank), reader.bytesInFlight)
+                while links.count <= rank { links.append((0, 0)) }
+                links[rank] = (links[rank].all + bytes, max(links[rank].most, bytes))
             }
         }
-        return ways.filter { $0.all - $0.most >= bytesMax }.map {
+        return links.filter { $0.all - $0.most >= bytesMax }.map {
             "\($0.all) bytes are on their way to a region, whose window has \(bytesMax)"
         }
     }
 
-    /// Leaders with something to send to other regions look at their timers.
+    /// Runs the replication timers of all local leaders.
     ///
-    /// What is under way is counted anew: readers end in many ways, and none gives its share back.
+    /// The window is recounted because replicators do not release their share when they are closed.
     public func tickRegions(_ turn: inout Turn) {
-        turn.regionWindow.forget()
+        turn.regionWindow.reset()
         for case let group? in self.partitions {
             for place in group.feed.regions.indices {
-                group.feed.regions[place].counted = 0
-                turn.regionWindow.count(&group.feed.regions[place])
+                group.feed.regions[place].windowBytes = 0
+                turn.regionWindow.update(&group.feed.regions[place])
             }
             group.tickRegions(&turn)
         }

@@ -1,56 +1,57 @@
 import GlobalReplication
 import Primitives
 
-/// Finds out when no write can arrive any more that is older than a time.
+/// Determines when no write older than a given time can still arrive.
 ///
-/// Age does not tell: a cut, a pause or a cluster that is stopped over the weekend holds writes
-/// back for as long as it lasts. One that arrived after its tombstone was dropped would bring the
-/// item back in this region alone, for ever. So each other region, once it has the changes that
-/// were made here, is asked how many it has made; when those are in, whatever follows was written
-/// later.
+/// Age is not enough, because a network partition, a pause or a stopped cluster can delay writes
+/// indefinitely. A write that arrived after its tombstone was collected would permanently resurrect
+/// the item in this region only. So once another region has this partition's changes, the leader
+/// queries that region's change count. After that many changes have arrived, all further ones were
+/// written later.
 struct TombstoneHorizon {
-    private struct Answer {
+    private struct Response {
         var region: RegionID
-        var joined: Stamp
+        var joined: HybridTimestamp
         var partition: PartitionID
         var keys: KeyRange
         var changes: UInt64
     }
 
-    /// Tombstones with earlier stamps can be dropped once the horizon is reached.
+    /// Tombstones older than this can be collected once the horizon is reached.
     let time: UInt64
-    /// The changes that had been made here when it was drawn.
+    /// The local change count when the horizon was set.
     let changes: UInt64
-    /// An answer to an earlier question was given too early.
-    let question: UInt64
-    /// When those are asked again who are still waited for.
-    var askAt = Instant.zero
-    private var answers: [Answer] = []
+    /// The query's ID; responses to earlier queries predate the horizon and are ignored.
+    let query: UInt64
+    /// The time at which the outstanding regions are queried again.
+    var nextQueryAt = Instant.zero
+    private var responses: [Response] = []
 
-    init(time: UInt64, changes: UInt64, question: UInt64) {
+    init(time: UInt64, changes: UInt64, query: UInt64) {
         self.time = time
         self.changes = changes
-        self.question = question
+        self.query = query
     }
 
-    func mayAsk(_ reader: RegionReader) -> Bool {
+    func canQuery(_ reader: RegionReplicator) -> Bool {
         reader.backfill == nil && reader.stream.acknowledged.totals.changes >= self.changes
     }
 
-    /// The least answer counts: a greater one tells of later writes, or of some that were lost with
-    /// their leader.
-    mutating func heard(
-        _ question: UInt64,
-        from reader: RegionReader,
-        _ partition: PartitionID,
-        _ keys: KeyRange,
-        _ changes: UInt64
+    /// Records a remote partition's change count, keeping the smallest one reported.
+    ///
+    /// A larger count includes later writes, or writes that were lost with their leader.
+    mutating func recordResponse(
+        to query: UInt64,
+        from reader: RegionReplicator,
+        partition: PartitionID,
+        keys: KeyRange,
+        changes: UInt64
     ) {
-        guard question == self.question else { return }
-        let former = self.answers(of: reader).first { $0.partition == partition }
-        self.answers.removeAll { $0.region == reader.region && $0.keys.overlaps(keys) }
-        self.answers.append(
-            Answer(
+        guard query == self.query else { return }
+        let former = self.responses(of: reader).first { $0.partition == partition }
+        self.responses.removeAll { $0.region == reader.region && $0.keys.overlaps(keys) }
+        self.responses.append(
+            Response(
                 region: reader.region,
                 joined: reader.joined,
                 partition: partition,
@@ -60,15 +61,15 @@ struct TombstoneHorizon {
         )
     }
 
-    /// Whether all is in that a region had written before, of these keys.
-    func isReached(by reader: RegionReader, _ range: KeyRange, _ inbound: InboundCursors) -> Bool {
-        let complete = self.answers(of: reader).filter {
+    /// Returns whether all of a region's earlier writes to `range` have arrived.
+    func isReached(by reader: RegionReplicator, _ range: KeyRange, _ inbound: InboundCursors) -> Bool {
+        let complete = self.responses(of: reader).filter {
             inbound.ordinal(source: $0.region, epoch: $0.partition.number) >= $0.changes
         }
-        return self.mayAsk(reader) && KeyLevels(covering: complete.map(\.keys)).covers(range)
+        return self.canQuery(reader) && KeyRangeProgress(covering: complete.map(\.keys)).covers(range)
     }
 
-    private func answers(of reader: RegionReader) -> [Answer] {
-        self.answers.filter { reader.isOf($0.region, $0.joined) }
+    private func responses(of reader: RegionReplicator) -> [Response] {
+        self.responses.filter { reader.matches($0.region, $0.joined) }
     }
 }

@@ -24,34 +24,34 @@ struct ChangeRuns {
     }
 
     /// The position of the first run that ends at or after an ordinal.
-    private func place(of ordinal: UInt64) -> Int {
+    private func position(of ordinal: UInt64) -> Int {
         self.all.indices.bisect { self.all[$0].after.changes >= ordinal }
     }
 
     func run(containing ordinal: UInt64) -> Run? {
-        let place = self.place(of: ordinal)
-        return place < self.all.count && self.all[place].before.changes < ordinal
-            ? self.all[place] : nil
+        let position = self.position(of: ordinal)
+        return position < self.all.count && self.all[position].before.changes < ordinal
+            ? self.all[position] : nil
     }
 
     /// Adds a run that overlaps no other.
     mutating func insert(_ run: Run) {
-        var (run, place) = (run, self.place(of: run.after.changes))
-        if place < self.all.count, self.all[place].before.changes == run.after.changes {
-            let next = self.all.remove(at: place)
+        var (run, position) = (run, self.position(of: run.after.changes))
+        if position < self.all.count, self.all[position].before.changes == run.after.changes {
+            let next = self.all.remove(at: position)
             (run.after, run.lastEntry) = (next.after, next.lastEntry)
         }
-        if place > 0, self.all[place - 1].after.changes == run.before.changes {
-            place -= 1
-            run.before = self.all.remove(at: place).before
+        if position > 0, self.all[position - 1].after.changes == run.before.changes {
+            position -= 1
+            run.before = self.all.remove(at: position).before
         }
-        self.all.insert(run, at: place)
+        self.all.insert(run, at: position)
     }
 
     /// Removes the changes up to `totals`, and returns whether there were any.
     mutating func remove(through totals: ChangeTotals) -> Bool {
         guard let first = self.all.first, first.before < totals else { return false }
-        self.all.removeFirst(self.place(of: totals.changes + 1))
+        self.all.removeFirst(self.position(of: totals.changes + 1))
         if !self.all.isEmpty { self.all[0].before = max(self.all[0].before, totals) }
         return true
     }

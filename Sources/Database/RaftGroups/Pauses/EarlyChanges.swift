@@ -17,7 +17,7 @@ struct EarlyChanges {
         var runs: [ChangeRuns.Run] = []
         var bytes = 0
         /// The key ranges of the destination's partitions that have applied it.
-        var applied = KeyLevels()
+        var applied = KeyRangeProgress()
         var isSent = false
         var retryAt = Instant.zero
         var timeout = GroupTiming.earlyRetry
@@ -71,10 +71,10 @@ struct EarlyChanges {
 
     /// Notes that the destination's partition with `keys` has applied a batch.
     mutating func acknowledge(_ chunk: UInt64, for keys: KeyRange, of range: KeyRange) {
-        guard let place = self.batches.firstIndex(where: { $0.chunk == chunk }) else { return }
-        self.batches[place].applied.raise(keys, to: 1)
-        guard self.batches[place].applied.covers(range) else { return }
-        for run in self.batches.remove(at: place).runs {
+        guard let index = self.batches.firstIndex(where: { $0.chunk == chunk }) else { return }
+        self.batches[index].applied.raise(keys, to: 1)
+        guard self.batches[index].applied.covers(range) else { return }
+        for run in self.batches.remove(at: index).runs {
             self.inFlight.remove(run.after.changes)
             self.delivered.insert(run)
         }
@@ -83,14 +83,14 @@ struct EarlyChanges {
 
     /// Resends the unacknowledged batches no later than `deadline`.
     mutating func retry(by deadline: Instant) {
-        for place in self.batches.indices {
-            self.batches[place].retryAt = min(self.batches[place].retryAt, deadline)
-            self.batches[place].timeout = GroupTiming.earlyRetry
+        for index in self.batches.indices {
+            self.batches[index].retryAt = min(self.batches[index].retryAt, deadline)
+            self.batches[index].timeout = GroupTiming.earlyRetry
         }
     }
 }
 
-extension RegionReader {
+extension RegionReplicator {
     var isBlocked: Bool { self.early.blockedAt == self.stream.read.index + 1 }
 
     /// Decides what the ordered stream does with a change.

@@ -6,25 +6,25 @@ import Raft
 /// Sends changes to other regions ahead of the cursor; see ``EarlyChanges``.
 extension PartitionReplica {
     /// Sends the changes that overtake paused ones, and resends overdue batches.
-    func sendEarly(_ place: Int, _ turn: inout Turn) {
+    func sendEarlyChanges(_ index: Int, _ turn: inout Turn) {
         do throws(StoreError) {
-            try self.collectUnpaused(place, &turn)
+            try self.collectUnpaused(index, &turn)
         } catch {
             turn.failure = error
         }
         var hasTriedAnother = false
-        for number in self.feed.regions[place].early.batches.indices {
-            let early = self.feed.regions[place].early.batches[number]
+        for number in self.feed.regions[index].early.batches.indices {
+            let early = self.feed.regions[index].early.batches[number]
             guard early.retryAt <= turn.now else { continue }
-            guard early.isSent || self.hasRoom(place, &turn) else { return }
+            guard early.isSent || self.hasWindowSpace(index, &turn) else { return }
             if early.retryAt > .zero, !hasTriedAnother {
-                self.tryAnother(place, &turn)
+                self.rotateDestinationNode(index, &turn)
                 hasTriedAnother = true
             }
-            guard let node = self.node(for: place, &turn) else { return }
-            self.feed.regions[place].early.batches[number].isSent = true
-            self.feed.regions[place].early.batches[number].retryAt = turn.now + early.timeout
-            self.feed.regions[place].early.batches[number].timeout =
+            guard let node = self.destinationNode(for: index, &turn) else { return }
+            self.feed.regions[index].early.batches[number].isSent = true
+            self.feed.regions[index].early.batches[number].retryAt = turn.now + early.timeout
+            self.feed.regions[index].early.batches[number].timeout =
                 min(2 * early.timeout, GroupTiming.backfillRetryMax)
             var batch = ChangeBatch(
                 source: turn.settings.region,
@@ -34,14 +34,14 @@ extension PartitionReplica {
                 changes: early.changes
             )
             batch.sentAt = turn.now
-            self.ship(batch, place, to: node, chunk: early.chunk, &turn)
+            self.ship(batch, index, to: node, chunk: early.chunk, &turn)
         }
     }
 
     /// Enqueues the changes after a paused one that no key pattern matches.
-    private func collectUnpaused(_ place: Int, _ turn: inout Turn) throws(StoreError) {
-        func reader<Value>(_ read: (RegionReader) -> Value) -> Value {
-            read(self.feed.regions[place])
+    private func collectUnpaused(_ index: Int, _ turn: inout Turn) throws(StoreError) {
+        func reader<Value>(_ read: (RegionReplicator) -> Value) -> Value {
+            read(self.feed.regions[index])
         }
         guard
             reader({
@@ -58,7 +58,7 @@ extension PartitionReplica {
         var budget = GroupLimits.batchBytes
         _ = try self.walkLog(from: scanned + 1, budget: &budget) { entry, changes in
             let own = changes.filter { $0.totals != nil }
-            heldUntil = own.first.flatMap { pace?.delay(ofChangeAt: $0.committedAt) }
+            heldUntil = own.first.flatMap { pace?.releaseTime(ofChangeAt: $0.committedAt) }
             guard heldUntil == nil else { return nil }
             found += own.filter { change in
                 reader {
@@ -69,41 +69,41 @@ extension PartitionReplica {
             scanned = entry
             return entry + 1
         }
-        self.feed.regions[place].early.scanned = scanned
-        for change in found { self.feed.regions[place].early.enqueue(change, &turn.random) }
-        if let heldUntil { self.feed.regions[place].stream.hold(until: heldUntil) }
-        if budget <= 0 { turn.schedule.lookAgain(self) }
+        self.feed.regions[index].early.scanned = scanned
+        for change in found { self.feed.regions[index].early.enqueue(change, &turn.random) }
+        if let heldUntil { self.feed.regions[index].stream.hold(until: heldUntil) }
+        if budget <= 0 { turn.schedule.flushLater(self) }
     }
 
     // MARK: The record in the log
 
     /// Restores the early deliveries that a former leader recorded.
-    func restoreEarly(_ reader: inout RegionReader) {
+    func restoreEarlyChanges(_ reader: inout RegionReplicator) {
         guard let record = self.partition.readers[ReservedReader.region(reader.region)] else {
             return
         }
         reader.early.isUnrecorded = true
         var bytes = ByteReader(record.state)
-        guard reader.backfill == nil, (try? Stamp(from: &bytes)) == reader.joined else { return }
+        guard reader.backfill == nil, (try? HybridTimestamp(from: &bytes)) == reader.joined else { return }
         reader.early.delivered = (try? ChangeRuns(from: &bytes)) ?? ChangeRuns()
     }
 
     /// Records the cursor and the early deliveries after it, so that no later leader resends them.
-    func recordEarly(_ place: Int, _ turn: inout Turn) {
-        self.recordCursor(place, isUrgent: true, &turn)
-        guard self.feed.regions[place].early.isUnrecorded else { return }
+    func recordEarlyChanges(_ index: Int, _ turn: inout Turn) {
+        self.recordCursor(index, isUrgent: true, &turn)
+        guard self.feed.regions[index].early.isUnrecorded else { return }
         var state: ByteWriter?
-        if !self.feed.regions[place].early.delivered.isEmpty {
+        if !self.feed.regions[index].early.delivered.isEmpty {
             var writer = ByteWriter()
-            self.feed.regions[place].joined.encode(into: &writer)
-            self.feed.regions[place].early.delivered
+            self.feed.regions[index].joined.encode(into: &writer)
+            self.feed.regions[index].early.delivered
                 .encode(first: GroupLimits.earlyRunsRecorded, into: &writer)
             state = writer
         }
-        let reader = ReservedReader.region(self.feed.regions[place].region)
+        let reader = ReservedReader.region(self.feed.regions[index].region)
         let position = state.map { _ in StreamPosition(number: .max) }
-        guard self.record(reader, at: position, state: state?.bytes ?? [], &turn) else { return }
-        self.feed.regions[place].early.isUnrecorded = false
-        self.feed.regions[place].early.recordedAt = turn.now
+        guard self.proposeReservedCheckpoint(reader, at: position, state: state?.bytes ?? [], &turn) else { return }
+        self.feed.regions[index].early.isUnrecorded = false
+        self.feed.regions[index].early.recordedAt = turn.now
     }
 }

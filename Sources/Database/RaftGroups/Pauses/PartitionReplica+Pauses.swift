@@ -4,9 +4,9 @@ import PartitionStore
 import Primitives
 import Raft
 
-/// The numbers of the reader places in which a partition records the progress of its pauses.
+/// The reader IDs under which a partition checkpoints the progress of its pauses.
 ///
-/// No trigger has such a number. Releases without these pauses store the places and ignore them.
+/// No trigger has such an ID. Releases without these pauses store the checkpoints and ignore them.
 enum ReservedReader {
     /// Its position is that of the first hidden stream record.
     static let stream = UInt64.max
@@ -28,11 +28,11 @@ extension PartitionReplica {
     /// Follows ``Turn/pauses``, and records the cursors that a pause stops.
     ///
     /// Without that record, the next leader would list the last second's changes as pending.
-    public func followFeedPauses(_ turn: inout Turn) {
-        guard self.serves, self.partition.isLeading else { return }
-        self.followPauses(&turn)
-        self.followIndexPauses(&turn)
-        self.followStreamPause(&turn)
+    public func applyFeedPauses(_ turn: inout Turn) {
+        guard self.isReadyLeader, self.partition.isLeading else { return }
+        self.applyReplicationPauses(&turn)
+        self.applyIndexPauses(&turn)
+        self.applyStreamPause(&turn)
         let isPaused =
             self.feed.regions.contains { $0.stream.isPaused || !$0.early.patterns.isEmpty }
             || self.feed.indexes.contains(where: \.isPaused)
@@ -41,34 +41,34 @@ extension PartitionReplica {
 
     /// Proposes the cursors of all regions and indexes now, instead of within a second.
     public func recordProgress(_ turn: inout Turn) {
-        for place in self.feed.regions.indices { self.recordEarly(place, &turn) }
-        for id in self.feed.indexes.map(\.id) { self.recordIndex(id, isUrgent: true, &turn) }
+        for slot in self.feed.regions.indices { self.recordEarlyChanges(slot, &turn) }
+        for id in self.feed.indexes.map(\.id) { self.recordIndexCursor(id, isUrgent: true, &turn) }
     }
 
     /// A replica that is being deleted must pass on all its changes, so it ignores key pauses.
-    func followKeyPauses(_ place: Int, _ turn: Turn) {
-        let region = self.feed.regions[place].region
+    func applyKeyPauses(_ slot: Int, _ turn: Turn) {
+        let region = self.feed.regions[slot].region
         let patterns =
             self.readers.isLeaving ? [] : turn.pauses.patterns(of: self.readers.table, to: region)
-        self.feed.regions[place].early.blockedAt = nil
-        guard patterns != self.feed.regions[place].early.patterns else { return }
-        self.feed.regions[place].early.patterns = patterns
-        self.feed.regions[place].early.scanned = 0
+        self.feed.regions[slot].early.blockedAt = nil
+        guard patterns != self.feed.regions[slot].early.patterns else { return }
+        self.feed.regions[slot].early.patterns = patterns
+        self.feed.regions[slot].early.scanned = 0
     }
 
-    func followIndexPauses(_ turn: inout Turn) {
-        for place in self.feed.indexes.indices {
-            let name = self.feed.indexes[place].definition.name
+    func applyIndexPauses(_ turn: inout Turn) {
+        for slot in self.feed.indexes.indices {
+            let name = self.feed.indexes[slot].definition.name
             let isPaused = turn.pauses.pauses(index: name, of: self.readers.table)
-            guard isPaused != self.feed.indexes[place].isPaused else { continue }
-            self.feed.indexes[place].isPaused = isPaused
-            self.feed.indexes[place].blockedAt = nil
+            guard isPaused != self.feed.indexes[slot].isPaused else { continue }
+            self.feed.indexes[slot].isPaused = isPaused
+            self.feed.indexes[slot].blockedAt = nil
             turn.schedule.markDirty(self)
         }
     }
 
     /// Hides the stream records that follow the start of a pause, and records where that is.
-    func followStreamPause(_ turn: inout Turn) {
+    func applyStreamPause(_ turn: inout Turn) {
         guard self.partition.descriptor.entriesOf == nil else { return }
         let stored = self.partition.readers[ReservedReader.stream]?.position
         var hold = self.feed.streamHold ?? StreamHold(position: stored, recorded: stored)
@@ -77,27 +77,27 @@ extension PartitionReplica {
             turn.pauses.streams.contains(self.readers.table) ? hold.position ?? next : nil
         // A child partition can inherit the record of a pause that has ended.
         if hold.position != hold.recorded || hold.position == nil && stored != nil,
-            self.record(ReservedReader.stream, at: hold.position, &turn)
+            self.proposeReservedCheckpoint(ReservedReader.stream, at: hold.position, &turn)
         {
             hold.recorded = hold.position
         }
         self.feed.streamHold = hold
     }
 
-    /// Proposes a reserved reader's place, or its removal if `position` is nil.
+    /// Proposes a reserved reader's checkpoint, or its removal if `position` is nil.
     ///
-    /// - Returns: false if the log does not accept proposals now.
-    func record(
+    /// - Returns: False if the log does not accept proposals now.
+    func proposeReservedCheckpoint(
         _ reader: UInt64,
         at position: StreamPosition?,
         state: [UInt8] = [],
         _ turn: inout Turn
     ) -> Bool {
-        // Leaders remove a place once their catalog is as new as the place's.
-        let place = position.map { ReaderPlace(reader, $0, state: state, catalog: .max) }
+        // Use the maximum catalog version, so that no leader removes the checkpoint as unused.
+        let slot = position.map { ReaderCheckpoint(reader, $0, state: state, catalog: .max) }
         let proposal =
-            place.map { self.partition.proposal(moving: $0) }
-            ?? self.partition.proposal(forgetting: reader)
+            slot.map { self.partition.proposal(moving: $0) }
+            ?? self.partition.proposal(removingReader: reader)
         return (try? self.propose(proposal, &turn)) != nil
     }
 }

@@ -32,7 +32,7 @@ extension PartitionReplica {
     /// Returns the changes in some log entries that a destination lacks, in log order.
     ///
     /// It stops after the entry that reaches `limit` changes or uses up the `budget` of bytes.
-    public func pending(
+    public func pendingChanges(
         for destination: FeedDestination,
         in entries: ClosedRange<UInt64> = 0...UInt64.max,
         limit: Int,
@@ -43,7 +43,7 @@ extension PartitionReplica {
         guard from <= entries.upperBound else { return ([], true) }
         var found: [LoggedChange] = []
         let isComplete = try self.walkLog(from: from, budget: &budget) { entry, changes in
-            found += changes.filter { self.lacks($0, destination) == true }
+            found += changes.filter { self.isPending($0, for: destination) == true }
             guard found.count < limit, entry < entries.upperBound else { return nil }
             // Early deliveries can fill most of the log behind a paused item.
             guard case .region(let region) = destination, let last = changes.last?.totals?.after,
@@ -54,7 +54,7 @@ extension PartitionReplica {
         return (found, isComplete)
     }
 
-    private func reader(of region: RegionID) -> RegionReader? {
+    private func reader(of region: RegionID) -> RegionReplicator? {
         self.feed.regions.first { $0.region == region && $0.backfill == nil }
     }
 
@@ -71,7 +71,7 @@ extension PartitionReplica {
     }
 
     /// Whether a destination is to get a change and has not applied it; nil if it is gone.
-    public func lacks(_ change: LoggedChange, _ destination: FeedDestination) -> Bool? {
+    public func isPending(_ change: LoggedChange, for destination: FeedDestination) -> Bool? {
         switch destination {
         case .region(let region):
             guard let reader = self.reader(of: region) else { return nil }
@@ -80,7 +80,7 @@ extension PartitionReplica {
                 && reader.early.delivered.run(containing: ordinal) == nil
         case .index:
             return self.feed.indexes.first { $0.destination == destination }
-                .map { change.position.entry > $0.read && change.changes($0.definition) }
+                .map { change.position.entry > $0.read && change.affects($0.definition) }
         case .stream:
             guard let hidden = self.feed.streamHold?.position else { return false }
             return change.isStreamed && change.position >= hidden
@@ -100,38 +100,38 @@ extension PartitionReplica {
         case .region(let region): self.release(changes, to: region, &turn)
         case .index:
             guard
-                let place = self.feed.indexes.firstIndex(where: { $0.destination == destination }),
-                self.feed.indexes[place].released < last.entry
+                let index = self.feed.indexes.firstIndex(where: { $0.destination == destination }),
+                self.feed.indexes[index].released < last.entry
             else { return }
-            self.feed.indexes[place].released = last.entry
-            self.feed.indexes[place].blockedAt = nil
+            self.feed.indexes[index].released = last.entry
+            self.feed.indexes[index].blockedAt = nil
             turn.schedule.markDirty(self)
         case .stream:
             guard let hidden = self.feed.streamHold?.position, hidden <= last else { return }
             self.feed.streamHold?.position = last.next
-            self.followStreamPause(&turn)
+            self.applyStreamPause(&turn)
         }
     }
 
     private func release(_ changes: [LoggedChange], to region: RegionID, _ turn: inout Turn) {
         // Replication without an encryption key is impossible, not paused.
         guard !turn.peers.keylessTables.contains(TablePause(of: self.readers.table, to: region)),
-            let place = self.feed.regions.firstIndex(where: { $0.region == region })
+            let index = self.feed.regions.firstIndex(where: { $0.region == region })
         else { return }
         for change in changes {
             // The ordered stream has already sent the changes that it has read.
             guard let ordinal = change.totals?.after.changes,
-                ordinal > self.feed.regions[place].stream.read.totals.changes,
-                self.feed.regions[place].early.isUnsent(ordinal),
-                self.feed.regions[place].early.batches.count < GroupLimits.earlyBatchesQueued
+                ordinal > self.feed.regions[index].stream.read.totals.changes,
+                self.feed.regions[index].early.isUnsent(ordinal),
+                self.feed.regions[index].early.batches.count < GroupLimits.earlyBatchesQueued
             else { continue }
-            self.feed.regions[place].early.enqueue(change, &turn.random)
+            self.feed.regions[index].early.enqueue(change, &turn.random)
             turn.schedule.markDirty(self)
         }
     }
 }
 
-extension IndexReader {
+extension IndexFeeder {
     fileprivate var destination: FeedDestination {
         .index(name: self.definition.name, start: self.start)
     }

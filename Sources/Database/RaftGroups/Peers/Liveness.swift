@@ -1,107 +1,108 @@
 public import Primitives
 
-/// Who of the region is alive, and which leases that gives.
+/// Tracks which nodes of the region are alive, and the leases between them.
 ///
-/// One exchange of greetings per pair of nodes serves every Raft group that they share, so idle
-/// groups cost nothing. A node that acknowledges a greeting promises, for every group in which it
-/// follows the greeting node, to elect nobody else for ``NodeTiming/lease``; a leader whose
-/// majority has promised may answer strong reads alone (Ongaro's thesis §6.4.1, with the lease held
-/// per pair of nodes as in CockroachDB's node liveness).
+/// One heartbeat exchange per pair of nodes serves all Raft groups that they share, so idle groups
+/// cost nothing. By acknowledging a heartbeat, a node promises not to elect another leader for
+/// ``NodeTiming/lease`` in any group in which it follows the sender. A leader with such promises
+/// from a majority may serve consistent reads locally (Ongaro's thesis §6.4.1, with one lease per
+/// pair of nodes as in CockroachDB's node liveness).
 ///
-/// Why a promise of a node can stand for a group: a follower that turns to a higher term tells its
-/// former leader so on the same ordered stream, before its next acknowledgement; one that gave its
-/// leader up for lost follows it again before it acknowledges its next greeting; when the stream
-/// breaks, the leader counts the follower again only after it acknowledged an append
-/// (`Replica.isConfirmed`).
+/// Three rules make a node-level lease valid for each group. First, a follower that moves to a
+/// higher term notifies its former leader on the same ordered stream before its next
+/// acknowledgement. Second, a follower that declared its leader lost follows it again before
+/// acknowledging its next heartbeat. Third, after a connection breaks, the leader counts a follower
+/// only once it has acknowledged an append (`Replica.isConfirmed`).
 public struct Liveness {
-    /// What this node knows of one other node of its region.
+    /// The liveness state of another node in the region.
     public struct Peer {
         public let node: NodeID
-        /// The connection stands; a broken one means that the process is probably gone.
+        /// Whether the outbound connection is open; if it broke, the process has probably died.
         public var isConnected = false
-        /// Its stream to this node stands, too; without that no answer could come.
-        var hasWayBack = false
-        /// When this node last heard anything from it.
-        public var heardAt: Instant
-        /// Until when it promised to follow this node where it does.
+        /// Whether the peer's connection to this node, which carries its responses, is open.
+        var hasInboundConnection = false
+        /// The time of the last sign of life from the peer.
+        public var lastContact: Instant
+        /// The expiry of the lease that the peer granted to this node.
         public var leaseUntil: Instant = .zero
-        /// Until when this node promised to follow it.
+        /// The expiry of the lease that this node granted to the peer.
         public var promisedUntil: Instant = .zero
-        /// When it last showed that it hears this node.
+        /// The time at which the peer last acknowledged a heartbeat.
         public var acknowledgedAt: Instant
-        /// Followers were already told that it is lost.
+        /// Whether the local replicas were notified that the peer is lost.
         public var isLost = false
-        /// It counts as lost and is followed again all the same: its messages arrive, and its first
-        /// greeting does not yet.
+        /// Whether a replica follows the lost peer again, because Raft messages preceded its
+        /// heartbeat.
         var isFollowed = false
-        /// Which start of its process greeted last; zero before the first greeting.
+        /// The process ID (`boot`) of the last heartbeat, or zero before the first.
         public var boot: UInt64 = 0
-        /// When its connection broke last, or it was given up for lost.
+        /// The time at which the peer last disconnected or was declared lost.
         var goneAt: Instant?
-        /// Since when it greets without a start or a loss between.
-        public var greetedSince: Instant = .distantFuture
-        /// It comes or goes: nothing is amiss while it is silent.
-        var isPassing = false
+        /// The time since which the peer has sent heartbeats without restarting or being lost.
+        public var aliveSince: Instant = .distantFuture
+        /// Whether the peer is joining or leaving, so that its silence is not a failure.
+        var isTransient = false
     }
 
     /// How a node came back.
-    public enum Return {
+    public enum Recovery {
         case none
-        /// It was lost, and its process lived on: it was paused or cut off.
+        /// The same process is back after a pause or a network partition.
         case returned
-        /// Its process started anew. It leads nothing any more, so what was promised to it binds
-        /// nobody.
+        /// The process restarted.
+        ///
+        /// It leads nothing, so the leases granted to it are void.
         case restarted
     }
 
     public private(set) var peers: [Peer]
-    /// When this node last greeted without a claim; what acknowledges that promises nothing.
-    private var unclaimedAt: Instant = .zero
-    /// A restarted node has forgotten its promises, so it keeps quiet for one lease.
+    /// The time of the last heartbeat that requested no lease; responses up to it grant none.
+    private var leaselessHeartbeatAt: Instant = .zero
+    /// The end of the startup period without votes, which outlasts leases granted before a restart.
     private let quietUntil: Instant
-    /// False when all to whom its former process may have promised anything are dead too.
+    /// False if every process that could hold a lease from before the restart is dead.
     private var mayHavePromised = true
     private let bug: Bug?
 
     public init(peers: [NodeID], now: Instant, bug: Bug? = nil) {
         self.bug = bug
-        self.peers = peers.map { Peer(node: $0, heardAt: now, acknowledgedAt: now) }
+        self.peers = peers.map { Peer(node: $0, lastContact: now, acknowledgedAt: now) }
         self.quietUntil = now + NodeTiming.lease
     }
 
     public subscript(node: NodeID) -> Peer? { self.peers.first { $0.node == node } }
 
-    /// A node is new in the region.
+    /// Adds a node that joined the region.
     mutating func add(_ node: NodeID, now: Instant) {
-        self.peers.append(Peer(node: node, heardAt: now, acknowledgedAt: now))
+        self.peers.append(Peer(node: node, lastContact: now, acknowledgedAt: now))
     }
 
-    /// Says on which nodes the region rests; the others count only while they answer.
-    public mutating func rely(on isSettled: (NodeID) -> Bool) {
-        for place in self.peers.indices {
-            self.peers[place].isPassing = !isSettled(self.peers[place].node)
+    /// Sets the region's stable members; other nodes count only while they respond.
+    public mutating func setStableMembers(_ isSettled: (NodeID) -> Bool) {
+        for index in self.peers.indices {
+            self.peers[index].isTransient = !isSettled(self.peers[index].node)
         }
     }
 
-    /// No process lives that this node's former one has promised anything.
-    public mutating func forgoQuiet() { self.mayHavePromised = false }
+    /// Allows voting at once, because no holder of a lease from before the restart is alive.
+    public mutating func skipQuietPeriod() { self.mayHavePromised = false }
 
-    /// This node is isolated and greets without a claim: it asks for answers, for no promise.
-    public mutating func greetedWithoutClaim(now: Instant) { self.unclaimedAt = now }
+    /// Records that this isolated node sent a heartbeat that requests no lease.
+    public mutating func recordLeaselessHeartbeat(now: Instant) { self.leaselessHeartbeatAt = now }
 
-    /// A greeting of `node` arrived: what the acknowledgement sent now promises.
+    /// Records a heartbeat from `node` and the lease that acknowledging it grants.
     ///
-    /// - Returns: what the greeting tells beyond that the node lives.
-    public mutating func greeted(by node: NodeID, boot: UInt64, now: Instant) -> Return {
-        var kind = Return.none
-        // A node that nobody hears cannot lead: it is answered, and otherwise counts as silent.
+    /// - Returns: Whether the node has returned or restarted.
+    public mutating func recordHeartbeat(from node: NodeID, boot: UInt64, now: Instant) -> Recovery {
+        var kind = Recovery.none
+        // An isolated node cannot lead. It gets a response but still counts as silent.
         guard boot != 0 else { return kind }
         self.update(node) { peer in
             if peer.isLost { kind = .returned }
             if peer.boot != 0 && peer.boot != boot { kind = .restarted }
-            if peer.boot != boot || peer.isLost { peer.greetedSince = now }
+            if peer.boot != boot || peer.isLost { peer.aliveSince = now }
             peer.boot = boot
-            peer.heardAt = now
+            peer.lastContact = now
             peer.promisedUntil = now + NodeTiming.lease
             peer.isLost = false
             peer.isFollowed = false
@@ -109,47 +110,47 @@ public struct Liveness {
         return kind
     }
 
-    /// `node` acknowledged the greeting that left at `sentAt`.
-    public mutating func acknowledged(by node: NodeID, sentAt: Instant, now: Instant) {
+    /// Records the response to the heartbeat sent at `sentAt`, and extends this node's lease.
+    public mutating func recordHeartbeatResponse(from node: NodeID, sentAt: Instant, now: Instant) {
         let since = self.bug == .leaseFromArrival ? now : sentAt
-        let isPromise = since > self.unclaimedAt
+        let isPromise = since > self.leaselessHeartbeatAt
         self.update(node) { peer in
-            peer.heardAt = now
+            peer.lastContact = now
             peer.acknowledgedAt = now
-            peer.hasWayBack = true
+            peer.hasInboundConnection = true
             guard isPromise else { return }
             let until = since + (NodeTiming.lease - NodeTiming.leaseMargin)
             peer.leaseUntil = max(peer.leaseUntil, until)
         }
     }
 
-    /// A group here follows a leader on `node`.
+    /// Records that a local replica follows a leader on `node`.
     ///
-    /// If that counts as lost, it is lost once more when it falls silent before it greets: nobody
-    /// else would look for another leader.
-    public mutating func followed(_ node: NodeID, now: Instant) {
+    /// A lost node must be reported again if it goes silent before its next heartbeat. Otherwise
+    /// the replica would never start an election.
+    public mutating func recordFollowing(_ node: NodeID, now: Instant) {
         self.update(node) { peer in
             guard peer.isLost else { return }
             peer.isFollowed = true
-            peer.heardAt = now
+            peer.lastContact = now
         }
     }
 
     public mutating func connected(_ node: NodeID) { self.update(node) { $0.isConnected = true } }
 
-    /// `node` has opened its stream to this one.
-    public mutating func heard(_ node: NodeID) { self.update(node) { $0.hasWayBack = true } }
+    /// Records that `node` opened its connection to this node.
+    public mutating func inboundConnected(_ node: NodeID) { self.update(node) { $0.hasInboundConnection = true } }
 
     public mutating func disconnected(_ node: NodeID, now: Instant) {
         self.update(node) { peer in
             peer.isConnected = false
-            peer.hasWayBack = false
+            peer.hasInboundConnection = false
             peer.goneAt = now
         }
     }
 
     /// True while this node may not vote against, or campaign against, a leader on `leader`.
-    public func isPromised(to leader: NodeID?, now: Instant) -> Bool {
+    public func hasGrantedLease(to leader: NodeID?, now: Instant) -> Bool {
         if now < self.quietUntil && self.mayHavePromised && self.peers.count > 0 { return true }
         guard let leader, let peer = self[leader] else { return false }
         return now < peer.promisedUntil
@@ -161,31 +162,34 @@ public struct Liveness {
         return now < peer.leaseUntil
     }
 
-    /// How many of the region's other settled nodes do not show that they hear this one.
-    public func unheardCount(now: Instant) -> Int {
-        self.peers.count { !$0.isPassing && now.since($0.acknowledgedAt) > NodeTiming.silence }
+    /// Returns the number of stable peers that have not acknowledged a recent heartbeat.
+    public func unresponsiveCount(now: Instant) -> Int {
+        self.peers.count { !$0.isTransient && now.since($0.acknowledgedAt) > NodeTiming.failureTimeout }
     }
 
-    /// The nodes that have not shown for so long that they hear this one.
-    public func silentNodes(for span: Nanoseconds, now: Instant) -> [NodeID] {
+    /// Returns the peers that have not acknowledged a heartbeat within `span`.
+    public func unresponsiveNodes(for span: Nanoseconds, now: Instant) -> [NodeID] {
         self.peers.filter { now.since($0.acknowledgedAt) > span }.map(\.node)
     }
 
-    /// True while no majority of the region's nodes shows that it hears this one: nothing that
-    /// needs the others can be done here, though it may look alive from outside.
+    /// Returns whether this node lacks contact with a majority of its region.
+    ///
+    /// An isolated node may look healthy from outside but can do nothing that needs a quorum.
     public func isIsolated(now: Instant) -> Bool {
-        let heard = self.peers.count { now.since($0.acknowledgedAt) <= NodeTiming.silence }
-        return heard + 1 <= self.unheardCount(now: now)
+        let responsive = self.peers.count { now.since($0.acknowledgedAt) <= NodeTiming.failureTimeout }
+        return responsive + 1 <= self.unresponsiveCount(now: now)
     }
 
-    /// Nodes that are lost since the last call: silent too long, or their connection broke and the
-    /// promise to them ran out.
+    /// Returns the nodes lost since the last call.
+    ///
+    /// A node is lost if it is silent for too long, or if it disconnected and its lease has
+    /// expired.
     public mutating func newlyLost(now: Instant) -> [NodeID] {
         var lost: [NodeID] = []
         for index in self.peers.indices
         where !self.peers[index].isLost || self.peers[index].isFollowed {
             let peer = self.peers[index]
-            let isSilent = now.since(peer.heardAt) > NodeTiming.silence
+            let isSilent = now.since(peer.lastContact) > NodeTiming.failureTimeout
             let isGone = !peer.isConnected && now >= peer.promisedUntil
             if now >= self.quietUntil, isGone || isSilent {
                 self.peers[index].isLost = true
@@ -201,7 +205,7 @@ public struct Liveness {
     public var nextLoss: Instant? {
         var first = Instant.distantFuture
         for peer in self.peers where !peer.isLost || peer.isFollowed {
-            first = min(first, peer.heardAt + NodeTiming.silence)
+            first = min(first, peer.lastContact + NodeTiming.failureTimeout)
             if !peer.isConnected { first = min(first, peer.promisedUntil) }
         }
         return first == .distantFuture ? nil : max(first, self.quietUntil)
@@ -209,21 +213,20 @@ public struct Liveness {
 
     public func isLost(_ node: NodeID) -> Bool { self[node]?.isLost ?? false }
 
-    /// False once `node` has been silent for too long, or has not shown for as long that it hears
-    /// this node: what is asked of it will hardly be answered.
+    /// Returns false if `node` is lost or has not acknowledged a recent heartbeat.
     ///
-    /// Other regions are not watched.
-    public func answers(_ node: NodeID, now: Instant) -> Bool {
+    /// Nodes of other regions are not monitored and always count as responsive.
+    public func isResponsive(_ node: NodeID, now: Instant) -> Bool {
         guard let peer = self[node] else { return true }
-        return !peer.isLost && now.since(peer.acknowledgedAt) <= NodeTiming.silence
+        return !peer.isLost && now.since(peer.acknowledgedAt) <= NodeTiming.failureTimeout
     }
 
-    /// Whether it ``answers(_:now:)``, and has a way to.
+    /// Returns whether `node` is responsive and has a connection on which to respond.
     ///
-    /// A node that has just started reaches the others before they reach it. A write that it passed
-    /// on meanwhile would be carried out, and nobody could say so.
-    func mayBeAsked(_ node: NodeID, now: Instant) -> Bool {
-        self[node]?.hasWayBack != false && self.answers(node, now: now)
+    /// A new process connects to its peers before they connect back. A write forwarded in between
+    /// would be executed, but its response would be lost.
+    func canReceiveRequests(_ node: NodeID, now: Instant) -> Bool {
+        self[node]?.hasInboundConnection != false && self.isResponsive(node, now: now)
     }
 
     private mutating func update(_ node: NodeID, _ change: (inout Peer) -> Void) {

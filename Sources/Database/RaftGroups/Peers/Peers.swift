@@ -1,9 +1,9 @@
 public import Placement
 public import Primitives
 
-/// The changes of one table to one region, which an operator has paused.
+/// A pause of one table's replication to one region.
 public struct TablePause: Hashable, Sendable {
-    /// By name: a node that starts is told before it knows its tables.
+    /// The table's name, because a starting node receives pauses before it knows its tables.
     public var table: String
     public var region: RegionID
 
@@ -13,19 +13,19 @@ public struct TablePause: Hashable, Sendable {
     }
 }
 
-/// The nodes of the cluster as one of them sees them: whom it can reach, and who trusts whom.
+/// One node's view of the cluster: connections, leases and replication pauses.
 public struct Peers {
-    /// By node.
+    /// The region of each node, indexed by node.
     private var regions: [RegionID]
     private let own: NodeID
-    /// The other nodes of the own region.
+    /// The liveness of the other nodes in this region.
     public var liveness: Liveness
     private var connected: [Bool]
-    /// Regions that are sent no changes, because an operator said so.
+    /// The regions to which an operator has paused all replication.
     public var pausedRegions: [RegionID] = []
-    /// Likewise, of single tables.
+    /// The tables whose replication an operator has paused.
     public var pausedTables: [TablePause] = []
-    /// Likewise, because one of the two replicas is without its key.
+    /// The tables whose replication is paused because either replica lacks its KMS key.
     public var keylessTables: [TablePause] = []
 
     public init(own: NodeID, regions: [RegionID], now: Instant, bug: Bug? = nil) {
@@ -37,10 +37,10 @@ public struct Peers {
         self.connected = regions.map { _ in false }
     }
 
-    /// Takes in the nodes that a later layout adds.
+    /// Adds the nodes of a newer layout.
     ///
-    /// Those that are gone stay: what was promised to them binds until it runs out.
-    public mutating func follow(_ layout: ClusterLayout, now: Instant) {
+    /// Removed nodes are kept, because leases granted to them remain valid until they expire.
+    public mutating func addNodes(from layout: ClusterLayout, now: Instant) {
         for member in layout.members.dropFirst(self.regions.count) {
             self.regions.append(member.region)
             self.connected.append(false)
@@ -65,14 +65,14 @@ public struct Peers {
             || self.keylessTables.contains(TablePause(of: table, to: region))
     }
 
-    /// The catalog and other nodes may name one that the layout here does not have yet.
+    /// Returns whether a node is connected; it may be missing from the local layout.
     public func isConnected(to node: NodeID) -> Bool {
         Int(node.index) < self.connected.count && self.connected[Int(node.index)]
     }
 
-    /// Whether a node can be asked, and will probably answer.
+    /// Returns whether a request to a node is likely to get a response.
     public func isReachable(_ node: NodeID, now: Instant) -> Bool {
-        self.isConnected(to: node) && self.liveness.mayBeAsked(node, now: now)
+        self.isConnected(to: node) && self.liveness.canReceiveRequests(node, now: now)
     }
 
     /// Whether any node of a region is connected.
@@ -80,14 +80,14 @@ public struct Peers {
         self.regions.indices.contains { self.regions[$0] == region && self.connected[$0] }
     }
 
-    /// The next node of a region that is connected, so that each has its turn.
-    func reachable(in region: RegionID, after node: NodeID) -> NodeID? {
+    /// Returns a region's next connected node in round-robin order.
+    func nextConnectedNode(in region: RegionID, after node: NodeID) -> NodeID? {
         let nodes = self.connectedNodes(in: region)
         return nodes.first { $0 > node } ?? nodes.first
     }
 
-    /// Any node of a region that is connected, by chance.
-    public func reachable(in region: RegionID, _ random: inout SplitMix64) -> NodeID? {
+    /// Returns a random connected node of a region.
+    public func randomConnectedNode(in region: RegionID, _ random: inout SplitMix64) -> NodeID? {
         let nodes = self.connectedNodes(in: region)
         guard !nodes.isEmpty else { return nil }
         return nodes[Int(random.below(UInt64(nodes.count)))]

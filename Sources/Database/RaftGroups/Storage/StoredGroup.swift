@@ -3,7 +3,7 @@ public import PartitionStore
 public import Primitives
 public import Raft
 
-/// What outlives the process of one replica, beside its items: its log, its vote, its members.
+/// The durable Raft state of one replica: its log, vote and configuration.
 public struct StoredGroup {
     public let id: PartitionID
     public let storage: NodeStorage
@@ -17,28 +17,28 @@ public struct StoredGroup {
 
     private var journal: Journal { self.storage.journal }
 
-    /// What is on record; what the turn under way writes does not count.
-    public var facts: GroupFacts? { self.journal.facts(of: self.id) }
+    /// The committed metadata, excluding the current turn's writes.
+    public var metadata: GroupMetadata? { self.journal.metadata(of: self.id) }
 
     // MARK: Reading
 
-    /// Its consensus with nothing but the vote.
-    public var voter: Restored {
-        var restored = Restored.fresh(.none)
-        guard let facts = self.facts else { return restored }
-        restored.term = facts.term
-        restored.votedFor = facts.votedFor
+    /// A Raft state that contains only the stored term and vote.
+    public var voteOnlyState: RestoredRaftState {
+        var restored = RestoredRaftState.fresh(.none)
+        guard let metadata = self.metadata else { return restored }
+        restored.term = metadata.term
+        restored.votedFor = metadata.votedFor
         return restored
     }
 
-    /// Its consensus, with so much of the log applied as the state beside it has taken in.
-    public func replica(applied: LogIndex) throws(StoreError) -> Restored {
-        var restored = self.voter
-        guard let facts = self.facts else { return restored }
-        restored.configuration = facts.members
-        restored.configurationIndex = facts.membersIndex
-        restored.base = facts.base
-        restored.last = facts.last
+    /// Loads the Raft state, given the index that the state machine has applied.
+    public func restoreRaftState(applied: LogIndex) throws(StoreError) -> RestoredRaftState {
+        var restored = self.voteOnlyState
+        guard let metadata = self.metadata else { return restored }
+        restored.configuration = metadata.members
+        restored.configurationIndex = metadata.membersIndex
+        restored.base = metadata.base
+        restored.last = metadata.last
         restored.applied = max(applied, restored.base.index)
         restored.commit = restored.applied
         guard restored.applied <= restored.last.index,
@@ -46,31 +46,31 @@ public struct StoredGroup {
         else {
             throw .corrupt(
                 "group \(self.id.number) has applied entry \(restored.applied.value), but its log "
-                    + "ends at \(restored.last.index.value); \(refillAdvice)"
+                    + "ends at \(restored.last.index.value); \(rebuildAdvice)"
             )
         }
         restored.term = max(restored.term, restored.last.term)
         return restored
     }
 
-    /// Entries that were applied before the node went down, and of which the items lack the effect.
+    /// Replays the entries that were applied before a restart but are missing from the item store.
     public func replay(
         after applied: LogIndex,
         _ apply: (Entry) throws(StoreError) -> Void
     ) throws(StoreError) {
-        guard let facts = self.facts else { return }
+        guard let metadata = self.metadata else { return }
         var reached = applied
-        while reached < facts.applied {
+        while reached < metadata.applied {
             let entries = try self.journal.entries(
                 self.id,
                 reached.next,
-                through: facts.applied,
+                through: metadata.applied,
                 bytesMax: 1 << 20
             )
             guard let entries, let last = entries.last else {
                 throw .corrupt(
                     "the log of group \(self.id.number) lacks entry \(reached.value + 1), which "
-                        + "the items need; \(refillAdvice)"
+                        + "the items need; \(rebuildAdvice)"
                 )
             }
             for entry in entries { try apply(entry) }
@@ -90,24 +90,24 @@ public struct StoredGroup {
 
     func append(_ entries: [Entry]) { self.journal.append(entries, to: self.id) }
 
-    func applied(through index: LogIndex) { self.journal.applied(through: index, by: self.id) }
+    func persistApplied(through index: LogIndex) { self.journal.setApplied(through: index, of: self.id) }
 
-    /// Gives up the log up to where it begins from now on.
+    /// Discards the log up to and including `base`.
     func compact(through base: LogPosition) { self.journal.compact(self.id, through: base) }
 
     public func erase() {
         self.eraseItems()
-        self.journal.forget(self.id)
+        self.journal.removeGroup(self.id)
     }
 
-    /// A replica must not forget whom it voted for.
+    /// Erases the items and the log but keeps the vote, which a replica must never forget.
     public func eraseKeepingVote(behind base: LogPosition = .zero) {
         self.eraseItems()
-        self.journal.restart(self.id, behind: base)
+        self.journal.resetLog(self.id, after: base)
     }
 
     private func eraseItems() {
-        for space in Space.allCases {
+        for space in StoreSpace.allCases {
             let from = PartitionKeys.prefix(self.id)
             self.storage.deleteRange(space, from: from, to: PartitionKeys.end(self.id))
         }
@@ -115,41 +115,40 @@ public struct StoredGroup {
 
     // MARK: The catalog's state
 
-    private var stateKey: [UInt8] { PartitionKeys.foreign(self.id) }
+    private var stateKey: [UInt8] { PartitionKeys.groupRecord(self.id) }
 
-    /// The state that the catalog had when it was last written whole.
+    /// Returns the catalog's last checkpoint.
     public func savedState() throws(StoreError) -> [UInt8]? {
         try self.storage.items.get(.meta, self.stateKey)
     }
 
     func saveState(_ state: [UInt8]) { self.storage.put(.meta, self.stateKey, state) }
 
-    // MARK: Being given everything anew
+    // MARK: Installing a snapshot
 
-    /// Nothing that is there counts until ``installed(through:)``.
-    func install(_ beginning: SnapshotBeginning, behind base: LogPosition) {
+    /// Starts installing a snapshot; the stored state is invalid until ``finishInstall(through:)``.
+    func install(_ header: RaftSnapshotHeader, behind base: LogPosition) {
         self.eraseKeepingVote(behind: base)
         self.journal.setInstalling(true, self.id)
-        self.persistConfiguration(beginning.members, at: beginning.membersIndex)
+        self.persistConfiguration(header.members, at: header.membersIndex)
     }
 
     func install(_ record: SnapshotChunk.Record) {
-        guard let space = Space(rawValue: record.space),
+        guard let space = StoreSpace(rawValue: record.space),
             record.key.starts(with: PartitionKeys.prefix(self.id))
         else { return }
         self.storage.put(space, record.key, record.value)
     }
 
-    func installed(through applied: LogIndex) {
-        self.applied(through: applied)
+    func finishInstall(through applied: LogIndex) {
+        self.persistApplied(through: applied)
         self.journal.setInstalling(false, self.id)
     }
 }
 
-/// The entries of one group, as consensus reads them back.
+/// Reads one group's log entries for Raft.
 ///
-/// Consensus is told that an entry is not there, whatever the reason; that it could not be read is
-/// kept for the node, which must not go on with a log that it cannot read.
+/// Raft sees a read error as a missing entry. The error is kept for the node, which must stop.
 public final class StoredLog: LogStorage {
     private let journal: Journal
     private let group: PartitionID

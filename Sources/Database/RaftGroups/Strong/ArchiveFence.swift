@@ -24,7 +24,7 @@ struct ArchiveFence {
         if voter.submit(.fence, Self.ticket, now: now) != nil { self.reject() }
     }
 
-    mutating func pass() {
+    mutating func markApplied() {
         self.passedAt = self.pending.take() ?? self.passedAt
         self.isRejected = false
     }

@@ -5,57 +5,55 @@ public import PartitionStore
 public import Primitives
 public import Raft
 
-/// From committed entries of the shared log to entries of the partition's own.
+/// Turns committed entries of the shared log into entries of the partition's own log.
 extension PartitionReplica {
-    /// What became of one write of a shared entry.
+    /// The outcome of one write in a shared entry.
     public enum SharedOutcome {
         case written(WriteOutcome)
-        case conditionFailed(Item?, Stamp?)
+        case conditionFailed(Item?, HybridTimestamp?)
         case impossible(WriteError)
-        /// It was carried out before, by a former leader or in an earlier turn.
-        case passed
+        /// A former leader or an earlier turn already executed the write.
+        case alreadyApplied
     }
 
     /// The next entry of the shared log, if there is one and the partition's log has room.
-    public var nextShared: Voter.Committed? {
-        // Its entry must be on record before its effects are.
-        guard let seat = self.seat, seat.unwritten.isEmpty, !self.raft.isHandingOver,
-            self.logEnds.last.index.value - self.raft.commitIndex.value < GroupLimits.sharedBacklog
+    public var nextSharedEntry: Voter.Committed? {
+        // A shared entry must be logged before its effects.
+        guard let session = self.voterSession, session.unproposed.isEmpty, !self.raft.isTransferringLeadership,
+            self.logBounds.last.index.value - self.raft.commitIndex.value < GroupLimits.sharedBacklog
         else { return nil }
-        return seat.voter.next
+        return session.voter.next
     }
 
-    /// Whether writes of the shared log change items here: not at a witness, nor behind its end.
-    public var appliesShared: Bool {
-        self.seat?.isOver == false && self.readers.quorum?.isWitness == false
+    /// Whether shared writes change local items; false on a witness and after the log's end.
+    public var appliesSharedWrites: Bool {
+        self.voterSession?.isOver == false && self.readers.quorum?.isWitness == false
     }
 
-    /// The partition's last entry that a shared write made, if the store does not show it yet.
-    public var unshownWrite: LogIndex? {
-        guard let index = self.seat?.written.index else { return nil }
-        return index.value > self.partition.settled.index ? index : nil
+    /// The index of the last shared write, if it is not yet visible in the store.
+    public var lastUnflushedWrite: LogIndex? {
+        guard let index = self.voterSession?.written.index else { return nil }
+        return index.value > self.partition.storeCursor.index ? index : nil
     }
 
-    /// Carries out a write of the entry that is ``nextShared``.
-    ///
-    /// - Returns: nil when it has to be tried again.
-    public func carryOut(
+    /// Executes one write of ``nextSharedEntry``, or returns nil if it must be retried.
+    public func execute(
         shared write: WriteRequest,
-        _ stamp: Stamp,
+        _ timestamp: HybridTimestamp,
         appendedAt: WallTime?,
         indexes: [IndexDefinition],
         _ turn: inout Turn
     ) -> SharedOutcome? {
-        let seat = self.seat!
-        guard stamp.time > seat.written.time || turn.settings.bug == .sharedEntryAppliedTwice else {
-            return .passed
+        let session = self.voterSession!
+        guard timestamp.time > session.written.time || turn.settings.bug == .sharedEntryAppliedTwice else {
+            return .alreadyApplied
         }
         let outcome: SharedOutcome
         do throws(WriteError) {
-            func decide(_ partition: inout Partition) throws(WriteError) -> Evaluated {
+            func decide(_ partition: inout Partition) throws(WriteError) -> WriteEvaluation {
                 try partition.evaluate(
                     shared: write,
-                    stamp,
+                    timestamp,
                     indexes: indexes,
                     turn.clocks,
                     turn.store
@@ -64,46 +62,44 @@ extension PartitionReplica {
             switch try decide(&self.partition) {
             case .proposal(var proposal, let written):
                 if let appendedAt {
-                    let time = min(appendedAt, turn.clocks.exact)
+                    let time = min(appendedAt, turn.clocks.unskewed)
                     proposal = self.partition.backdated(proposal, to: time)
                 }
                 guard let index = try? self.propose(proposal, &turn) else { return nil }
-                seat.written.index = index
+                session.written.index = index
                 outcome = .written(written)
             case .unchanged(let written, _): outcome = .written(written)
-            case .conditionFailed(let item, let stamp, _): outcome = .conditionFailed(item, stamp)
-            case .impossible(let error, _): outcome = .impossible(error)
+            case .conditionFailed(let item, let timestamp, _): outcome = .conditionFailed(item, timestamp)
+            case .rejected(let error, _): outcome = .impossible(error)
             }
         } catch {
             guard case .store(let failure) = error else { return .impossible(error) }
             turn.failure = failure
             return nil
         }
-        seat.written.time = stamp.time
+        session.written.time = timestamp.time
         return outcome
     }
 
-    /// The entry that was ``nextShared`` is done with.
-    ///
-    /// - Returns: who waited for it here.
-    public func passed(_ entry: Voter.Committed, _ turn: inout Turn) -> [Ticket] {
-        let seat = self.seat!
+    /// Marks ``nextSharedEntry`` as applied and returns the local requests that waited for it.
+    public func finishSharedEntry(_ entry: Voter.Committed, _ turn: inout Turn) -> [WaiterTicket] {
+        let session = self.voterSession!
         let index = entry.position.index.value
-        if entry.submission?.content == .end, !seat.isOver {
-            seat.isOver = true
-            seat.unwritten.append(.ended(at: index))
-        } else if let asked = entry.submission, asked.content == .survive(inPlaceOf: seat.survivor)
+        if entry.submission?.content == .end, !session.isOver {
+            session.isOver = true
+            session.unproposed.append(.ended(at: index))
+        } else if let submission = entry.submission, submission.content == .survive(inPlaceOf: session.survivor)
         {
-            seat.survivor = asked.origin
-            seat.unwritten.append(.named(survivor: asked.origin, at: index))
+            session.survivor = submission.origin
+            session.unproposed.append(.survivorChosen(survivor: submission.origin, at: index))
         }
-        // There may be more to hand over, or to submit again.
+        // More entries may be ready to apply or to resubmit.
         turn.schedule.markDirty(self)
-        var tickets = seat.voter.applied(entry)
-        if let place = tickets.firstIndex(of: ArchiveFence.ticket) {
-            tickets.remove(at: place)
-            seat.archiveFence.pass()
+        var tickets = session.voter.markApplied(entry)
+        if let position = tickets.firstIndex(of: ArchiveFence.ticket) {
+            tickets.remove(at: position)
+            session.archiveFence.markApplied()
         }
-        return tickets.map(Ticket.init)
+        return tickets.map(WaiterTicket.init)
     }
 }

@@ -1,27 +1,26 @@
 import Glibc
 import UserText
 
-/// Where a cluster keeps its files: `.atoll/<cluster>/` in the working directory, or in
-/// `$ATOLL_DIR/<cluster>/`.
+/// The files of a cluster, in `.atoll/<cluster>/` or `$ATOLL_DIR/<cluster>/`.
 ///
 /// ```
-/// cluster.json        who runs where; what commands look for
-/// charter             who is in the cluster, who joins and leaves, and under which numbers
-/// starts              how often each node's data were started and stopped
+/// cluster.json        processes and ports, by which commands find the cluster
+/// charter             membership: current, joining and leaving members, and their ids
+/// starts              each node's start and stop counter
 /// topology.yaml       a copy of the file that was started or applied last
 /// conflicts           the numbers of conflicts
-/// clocks              whose clock was off, and when
-/// supervisor.log      what a detached supervisor printed
+/// clocks              the history of clock skew
+/// supervisor.log      the output of a detached supervisor
 /// gateway.log
-/// keys.json, audit.jsonl, tls/, cluster.key, storage.keys   what `security` asks for
-/// functions/          commands that triggers call by name, and what they printed
-/// services/           alarms, scaling policies, templates of experiments, what backups there are
+/// keys.json, audit.jsonl, tls/, cluster.key, storage.keys   for `security`
+/// functions/          commands that triggers call by name, and their output
+/// services/           alarms, scaling policies, experiment templates, backup catalog
 /// dax/                configurations and logs of DAX nodes
 /// vault/              backups and archives, by region
-/// buckets/            exports, and what is to be imported
-/// jobs/               orders and output of the jobs that run
-/// origin, snapshot.yaml, staging/, loading/, former/   see ``Replacement``
-/// programs/           copies of the binaries that `atoll cluster upgrade` met
+/// buckets/            exports and import sources
+/// jobs/               input and output of running jobs
+/// origin, snapshot.yaml, staging/, loading/, former/   see `SnapshotInstaller`
+/// programs/           binaries copied by `atoll cluster upgrade`
 /// nodes/<name>/data/  nodes/<name>/node.log
 /// ```
 public struct ClusterDirectory: Equatable, Sendable {
@@ -31,7 +30,7 @@ public struct ClusterDirectory: Equatable, Sendable {
 
     public init(cluster: String) { self.path = Self.root + "/" + cluster }
 
-    /// The directory that holds all clusters of this place.
+    /// The directory that holds all clusters: `$ATOLL_DIR`, or `.atoll` in the working directory.
     public static var root: String {
         guard let variable = getenv("ATOLL_DIR"), variable.pointee != 0 else {
             return Files.currentDirectory + "/.atoll"
@@ -40,20 +39,20 @@ public struct ClusterDirectory: Equatable, Sendable {
     }
 
     public var stateFile: String { self.path + "/cluster.json" }
-    public var charterFile: String { self.path + "/charter" }
+    public var membershipFile: String { self.path + "/charter" }
     public var starts: String { self.path + "/starts" }
     public var topologyFile: String { self.path + "/topology.yaml" }
-    /// Who may ask, by which keys and under which policies.
+    /// The file of principals, access keys and policies.
     public var keysFile: String { self.path + "/keys.json" }
     public var auditFile: String { self.path + "/audit.jsonl" }
-    /// By which nodes know each other; each start makes another.
+    /// The key with which nodes authenticate each other, regenerated at each start.
     public var clusterKey: String { self.path + "/cluster.key" }
-    /// What the data are encrypted with, and were.
+    /// The file of current and former encryption keys.
     public var storageKeys: String { self.path + "/storage.keys" }
     /// The endpoints' certificate with its key, and `ca.pem` for clients.
     public var certificates: String { self.path + "/tls" }
     public var conflictNumbers: String { self.path + "/conflicts" }
-    public var wrongClocks: String { self.path + "/clocks" }
+    public var clockSkewFile: String { self.path + "/clocks" }
     public var supervisorLog: String { self.path + "/supervisor.log" }
     public var gatewayLog: String { self.path + "/gateway.log" }
 
@@ -61,7 +60,7 @@ public struct ClusterDirectory: Equatable, Sendable {
 
     public var services: String { self.path + "/services" }
     public var dax: String { self.path + "/dax" }
-    public var vault: String { self.path + "/vault" }
+    public var backupStore: String { self.path + "/vault" }
     public var buckets: String { self.path + "/buckets" }
     public var jobs: String { self.path + "/jobs" }
     public var programs: String { self.path + "/programs" }
@@ -73,9 +72,9 @@ public struct ClusterDirectory: Equatable, Sendable {
     }
     public func nodeLog(_ node: String) -> String { self.nodeDirectory(node) + "/node.log" }
 
-    /// Refuses data that this user may not read: they would pass for lost, or for none.
+    /// Rejects data that this user cannot read, which would otherwise appear lost or absent.
     public func checkAccess() throws(ClusterError) {
-        var paths = [self.charterFile, self.nodesDirectory]
+        var paths = [self.membershipFile, self.nodesDirectory]
         for node in Files.names(in: self.nodesDirectory) {
             let data = self.dataDirectory(node)
             paths += [self.nodeDirectory(node), data]
@@ -92,11 +91,11 @@ public struct ClusterDirectory: Equatable, Sendable {
         }
     }
 
-    /// Deletes a folder of this directory in one step: an interruption leaves no half of it.
+    /// Deletes a subfolder atomically, so that an interruption leaves no part of it.
     public func discard(_ folder: String) throws(FileError) {
         let discarded = self.path + "/discarded"
         try Files.remove(discarded)
-        // What is not there, or on another file system, cannot be moved.
+        // The move fails if the folder is missing or on another file system.
         try? Files.move(folder, to: discarded)
         try Files.remove(folder)
         try Files.remove(discarded)
@@ -104,11 +103,11 @@ public struct ClusterDirectory: Equatable, Sendable {
 
     /// Deletes every node's data, and the backups unless `keepingBackups` is set.
     public func discardData(keepingBackups: Bool) throws(FileError) {
-        // Without it the nodes' own data still tell what they are.
-        try Files.remove(self.charterFile)
+        // This is safe to delete first: the nodes' data also holds the membership.
+        try Files.remove(self.membershipFile)
         try Files.remove(self.conflictNumbers)
-        try Files.remove(self.wrongClocks)
-        // Triggers go with their tables, and what these called by name.
+        try Files.remove(self.clockSkewFile)
+        // Triggers are deleted with their tables, so delete their functions too.
         try Files.remove(self.functions)
         if keepingBackups {
             for name in Files.names(in: self.services) where !name.hasPrefix("backups.json") {
@@ -118,9 +117,9 @@ public struct ClusterDirectory: Equatable, Sendable {
             try Files.remove(self.services)
         }
         try Files.remove(self.dax)
-        // Buckets stay: they hold what people have put there, or want to keep.
+        // Keep the buckets, which hold the user's own files.
         try Files.remove(self.jobs)
-        if !keepingBackups { try self.discard(self.vault) }
+        if !keepingBackups { try self.discard(self.backupStore) }
         try self.discard(self.nodesDirectory)
     }
 }
@@ -140,10 +139,10 @@ extension ClusterDirectory {
             .filter(\.isRunning)
     }
 
-    /// The cluster that a command means: the named one, or the only one that runs here.
+    /// Returns the named cluster, or else the only one that runs here.
     public static func running(named name: String?) throws(ClusterError) -> ClusterState {
         let state = try self.find(named: name)
-        state.mindItsInside()
+        state.restrictConnectionsIfClosed()
         return state
     }
 
@@ -160,7 +159,7 @@ extension ClusterDirectory {
             guard state.isRunning else {
                 throw ClusterError(
                     "cluster \(name) is not running",
-                    hint: "Start it: \(state.start)" + ClusterSearch.hint(for: name)
+                    hint: "Start it: \(state.startCommand)" + ClusterSearch.hint(for: name)
                 )
             }
             return state
@@ -168,7 +167,7 @@ extension ClusterDirectory {
         let states = self.running
         guard let state = states.first else {
             try self.checkStarted(Files.names(in: self.root))
-            let others = Neighbours.running.map {
+            let others = LocalClusterDiscovery.running.map {
                 "Cluster \($0.name) is running in another folder: \($0.command("status"))\n  "
             }
             throw ClusterError(
@@ -187,8 +186,8 @@ extension ClusterDirectory {
         return state
     }
 
-    /// What commands need so that they mean this cluster: nothing while no other runs here.
-    public static func choice(of name: String) -> String {
+    /// Returns the `--cluster` option that selects a cluster; empty if no other one runs here.
+    public static func clusterOption(for name: String) -> String {
         self.running.contains { $0.name != name } ? " --cluster \(Escape.shell(name))" : ""
     }
 }

@@ -3,7 +3,7 @@ import Glibc
 public import Topology
 public import UserText
 
-/// A cluster that a command cannot use, with what to do about it.
+/// A command's failure, with a hint on how to fix it.
 public struct ClusterError: Error, Equatable, Sendable {
     public var message: String
     public var hint: String
@@ -13,16 +13,16 @@ public struct ClusterError: Error, Equatable, Sendable {
         self.hint = hint
     }
 
-    /// A plan that is not carried out: every reason, each with its way out.
-    public init(_ headline: String, _ refusals: [TopologyPlan.Refusal], file: String) {
-        let lines = refusals.map { "\n  \($0.reason)\n    \($0.wayOut(file: file))" }
+    /// Describes a rejected plan, listing each reason with its hint.
+    public init(_ headline: String, _ rejections: [TopologyPlan.Rejection], file: String) {
+        let lines = rejections.map { "\n  \($0.reason)\n    \($0.hint(file: file))" }
         self.init(headline + lines.joined(), hint: "")
     }
 
     /// A file that the user provided cannot be read.
     public init(_ error: InputError) { self.init(error.description, hint: error.hint) }
 
-    /// The system has no room for another loop.
+    /// Describes a failure to create an event loop.
     public init(_ error: LoopError) {
         self.init(error.description, hint: "Check the resource limits: ulimit -a")
     }
@@ -32,7 +32,7 @@ public struct ClusterError: Error, Equatable, Sendable {
         self.init(error.description, hint: Self.hint(for: error.code))
     }
 
-    /// What to do about a system call that failed while a cluster was set up.
+    /// Returns the hint for a system call that failed during cluster setup.
     public static func hint(for code: Int32) -> String {
         let elsewhere = "another directory: ATOLL_DIR=/path atoll up"
         switch code {
@@ -46,10 +46,10 @@ public struct ClusterError: Error, Equatable, Sendable {
     }
 }
 
-extension TopologyPlan.Refusal {
-    /// With the path of a file where it says `FILE`.
-    public func wayOut(file: String) -> String {
-        self.wayOut.split(separator: " ").map { word in
+extension TopologyPlan.Rejection {
+    /// Returns the hint with `FILE` replaced by a path.
+    public func hint(file: String) -> String {
+        self.hint.split(separator: " ").map { word in
             word == "FILE" ? Escape.shell(file) : String(word)
         }.joined(separator: " ")
     }

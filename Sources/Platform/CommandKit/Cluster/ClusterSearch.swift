@@ -7,15 +7,15 @@ import Glibc
 /// if `ATOLL_DIR` is unset, this folder has no cluster of that name, and exactly one matches.
 public enum ClusterSearch {
     /// Sets `ATOLL_DIR` for this process and its children if the named cluster runs elsewhere.
-    public static func follow(_ command: ParsedCommand, _ console: Console) {
+    public static func locateCluster(_ command: ParsedCommand, _ console: Console) {
         // `up` and the internal commands use the option to name the cluster that they start.
         guard let name = command.value("--cluster"), command.spec.name != "up",
             !command.spec.isInternal, !command.has("--all"),
             getenv("ATOLL_DIR")?.pointee ?? 0 == 0,
-            Files.isGone(ClusterDirectory(cluster: name).path)
+            Files.isMissing(ClusterDirectory(cluster: name).path)
         else { return }
         // A temporary cluster belongs to the test run or experiment that started it.
-        let matches = self.clusters(named: name).filter { !Neighbours.isTemporary($0.pid) }
+        let matches = self.clusters(named: name).filter { !LocalClusterDiscovery.isTemporary($0.pid) }
         guard matches.count == 1 else { return }
         let root = Files.directory(of: matches[0].directory)
         setenv("ATOLL_DIR", root, 1)
@@ -34,7 +34,7 @@ public enum ClusterSearch {
     ///
     /// Other network namespaces are skipped: here the same ports may belong to another cluster.
     private static func clusters(named name: String) -> [ClusterState] {
-        Neighbours.running.filter { state in
+        LocalClusterDiscovery.running.filter { state in
             var process = stat()
             return state.name == name && stat("/proc/\(state.pid)", &process) == 0
                 && process.st_uid == geteuid()

@@ -3,13 +3,14 @@ public import JSON
 import Topology
 import UserText
 
-/// What `cluster.json` records: enough for a command to find the supervisor and for the next start
-/// to know which nodes have a past.
+/// The contents of `cluster.json`.
+///
+/// Commands use it to find the supervisor, and the next start to learn which nodes have run before.
 public struct ClusterState: Equatable, Sendable {
-    /// How far the supervisor is.
+    /// The supervisor's lifecycle phase.
     public enum Phase: String, Sendable {
         case starting, ready, stopped, failed
-        /// Never written: this is a copy, made of a cluster that had not been stopped.
+        /// The directory is a copy of a cluster that had not been stopped; never written to disk.
         case copied
     }
 
@@ -40,10 +41,10 @@ public struct ClusterState: Equatable, Sendable {
     }
 
     /// A DAX cluster.
-    public struct Cache: Equatable, Sendable {
+    public struct DaxCluster: Equatable, Sendable {
         public var name: String
         public var region: String
-        /// Where any of its nodes answers.
+        /// The discovery port, on which every node listens.
         public var port: UInt16
         public var nodes: [Node]
 
@@ -61,16 +62,15 @@ public struct ClusterState: Equatable, Sendable {
     public var phase: Phase
     /// The supervisor's process.
     public var pid: Int32
-    /// What that process was started at, so that another process with a reused id is not taken for
-    /// it.
+    /// The supervisor's start time, which guards against a reused process id.
     public var pidStartTime: UInt64
-    /// The machine's start that the process belongs to; empty where the system does not tell.
-    public var boot = ProcessTable.boot
+    /// The machine's boot id; empty if it is unavailable.
+    public var boot = ProcessTable.bootID
     public var controlPort: UInt16 = 0
     public var gatewayPort: UInt16 = 0
     public var gatewayPid: Int32?
     public var portOffset = 0
-    /// What the operator named.
+    /// The topology that the user specified.
     public var topology = ""
     public var regions: [Region] = []
     public var nodes: [Node] = []
@@ -78,24 +78,24 @@ public struct ClusterState: Equatable, Sendable {
     public var failure: String?
     /// Why the history that was recorded has no final states, when it has none.
     public var historyGap: String?
-    /// Of its directory, which keeps it when it is moved; a copy has another.
+    /// The directory's inode, which distinguishes a moved directory from a copy.
     public var inode: String?
-    public var dax: [Cache] = []
-    /// Of the global endpoint's proxy and name server, if there is one.
+    public var dax: [DaxCluster] = []
+    /// The ports of the global endpoint's proxy and name server, if any.
     public var globalPort: UInt16?
     public var dnsPort: UInt16?
-    /// The words of its `atoll up` without which it would go on as another cluster.
+    /// The `atoll up` options needed to restart the cluster with the same behavior.
     public var options: [String] = []
     /// The `atoll local` command line that started the cluster, if one did.
     public var localCommand: String?
 }
 
 extension ClusterState {
-    /// Of a cluster that a process supervises now, as yet without ports and nodes.
+    /// Creates the initial state of a supervised cluster, without ports or nodes.
     public init(_ name: String, in directory: ClusterDirectory, _ phase: Phase, pid: Int32) {
         self.init(
             name: name,
-            directory: Files.withoutLinks(directory.path),
+            directory: Files.resolvingSymlinks(directory.path),
             phase: phase,
             pid: pid,
             pidStartTime: ProcessTable.startTime(of: pid),
@@ -153,7 +153,7 @@ extension ClusterState {
             failure: json["failure"]?.string,
             historyGap: json["historyGap"]?.string,
             inode: json["inode"]?.string,
-            dax: json.list("dax").compactMap(Cache.init(json:)),
+            dax: json.list("dax").compactMap(DaxCluster.init(json:)),
             globalPort: json["globalPort"]?.int.map { UInt16(truncatingIfNeeded: $0) },
             dnsPort: json["dnsPort"]?.int.map { UInt16(truncatingIfNeeded: $0) },
             options: json.texts("options"),
@@ -161,20 +161,20 @@ extension ClusterState {
         )
     }
 
-    /// As it stands in its file.
+    /// The serialized file contents.
     public var text: [UInt8] { Array(self.json.pretty().utf8) + [0x0A] }
 
-    /// Nil when there is none, or none that can be read.
+    /// Reads the state file; nil if it is missing or unreadable.
     public static func read(from directory: ClusterDirectory) -> ClusterState? {
         guard let bytes = try? Files.read(directory.stateFile),
             let json = try? JSONValue(parsing: bytes), var state = ClusterState(json: json)
         else { return nil }
         // The first release did not record the directory.
-        if state.directory.isEmpty { state.directory = Files.withoutLinks(directory.path) }
-        // Where the original is gone, this is it: moved after a crash, maybe to another disk.
+        if state.directory.isEmpty { state.directory = Files.resolvingSymlinks(directory.path) }
+        // If the original is gone, it was moved here after a crash, possibly from another disk.
         let original = ClusterDirectory(path: state.directory)
         if state.phase == .starting || state.phase == .ready,
-            state.directory != Files.withoutLinks(directory.path),
+            state.directory != Files.resolvingSymlinks(directory.path),
             state.inode == nil || state.inode != Files.inode(directory.path),
             state.isRunning || Files.exists(original.stateFile)
         {
@@ -183,14 +183,14 @@ extension ClusterState {
         return state
     }
 
-    /// The machine went down, and nobody had stopped the cluster.
-    public var wasCutOff: Bool {
+    /// Whether the machine went down while the cluster was running.
+    public var wasInterruptedByReboot: Bool {
         (self.phase == .starting || self.phase == .ready) && !self.boot.isEmpty
-            && self.boot != ProcessTable.boot
+            && self.boot != ProcessTable.bootID
     }
 
     /// The command that starts the cluster again.
-    public var start: String {
+    public var startCommand: String {
         if let command = self.localCommand { return command }
         let isDefault = self.topology.hasSuffix("/topologies/\(StartCommand.defaultTopology).yaml")
         let options = self.options.map { " " + Escape.shell($0) }.joined()
@@ -219,7 +219,7 @@ extension ClusterState.Region {
     }
 }
 
-extension ClusterState.Cache {
+extension ClusterState.DaxCluster {
     fileprivate var json: JSONValue {
         [
             "name": .string(self.name), "region": .string(self.region), "port": .integer(self.port),
@@ -259,20 +259,20 @@ extension ClusterState.Node {
 }
 
 extension ClusterState {
-    /// Where clients can ask.
+    /// The gateway's URL.
     public var clientAddress: String {
         let file = ClusterDirectory(path: self.directory).topologyFile
         let tls = (try? Topology.load(nameOrPath: file, defaultName: "atoll"))?.security.tls
         return "\(tls == .required ? "https" : "http")://127.0.0.1:\(self.gatewayPort)"
     }
 
-    /// Before a command asks the cluster: where its inside is closed, no other user is talked to.
-    public func mindItsInside() {
-        // Each start leaves that file only there.
+    /// Restricts connections to this user's processes if the cluster has `inside: closed`.
+    public func restrictConnectionsIfClosed() {
+        // The key file exists only with that setting.
         guard Files.exists(ClusterDirectory(path: self.directory).clusterKey) else { return }
-        Dialling.keepToOwnUser()
+        DialPolicy.restrictToOwnUser()
     }
 
-    /// Its nodes are kept by agents, and go on without its supervisor.
+    /// Whether agents run the nodes, which then outlive the supervisor.
     public var isAttached: Bool { self.options.contains("--attach") }
 }

@@ -10,7 +10,7 @@ public struct ControlClient: Sendable {
 
     public init(cluster: ClusterState) { self.cluster = cluster }
 
-    /// For the cluster that a command means.
+    /// Creates a client for the cluster that a command selects.
     public init(for command: ParsedCommand) throws(ClusterError) {
         self.cluster = try ClusterDirectory.running(named: command.value("--cluster"))
     }
@@ -68,15 +68,15 @@ public struct ControlClient: Sendable {
     )
         throws(ClusterError) -> (status: Int, json: JSONValue)
     {
-        if let standstill = self.cluster.standstill { throw standstill }
+        if let suspendedError = self.cluster.suspendedError { throw suspendedError }
         let port = self.cluster.controlPort
         let request = HTTPRequestBuilder.control(method, target, host: "127.0.0.1:\(port)")
             .bytes(body: body?.serialized() ?? [])
         do throws(LoopError) {
             let connection = try BlockingConnection(port: port)
-            if let answer = try connection.exchange(request, timeoutMilliseconds) { return answer }
+            if let response = try connection.exchange(request, timeoutMilliseconds: timeoutMilliseconds) { return response }
         } catch {
-            if let standstill = self.cluster.standstill { throw standstill }
+            if let suspendedError = self.cluster.suspendedError { throw suspendedError }
             throw ClusterError(
                 "the supervisor of \(self.cluster.name) (process \(self.cluster.pid)) does not "
                     + "respond: \(error.description)",
@@ -93,8 +93,8 @@ public struct ControlClient: Sendable {
 }
 
 extension ClusterState {
-    /// Why the supervisor answers nothing although it runs; nil when it should.
-    public var standstill: ClusterError? {
+    /// The error to report if the supervisor is suspended by a signal; otherwise nil.
+    public var suspendedError: ClusterError? {
         guard ProcessTable.isStopped(self.pid) else { return nil }
         return ClusterError(
             "the supervisor of \(self.name) (process \(self.pid)) is stopped (Ctrl-Z or SIGSTOP)",

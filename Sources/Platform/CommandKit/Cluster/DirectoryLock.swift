@@ -1,46 +1,43 @@
 import Glibc
 
-/// Lets one `atoll up` at a time into a cluster's directory: from before it looks at what is there
-/// until its process has ended, however that ends.
+/// An exclusive lock that `atoll up` holds on a cluster's directory from first read to exit.
 ///
-/// The directory itself is locked, so that no file tells of a lock that nobody holds any more.
+/// The directory itself is locked, so a crash leaves no stale lock file.
 public struct DirectoryLock: Sendable {
-    /// For a process that goes on with it: ``ChildProcess/Command/shared``.
+    /// The locked descriptor, which a child can inherit through ``ChildProcess/Command/shared``.
     public let file: Int32
-    /// What was made for the lock alone, the inner one first.
-    private let made: [String]
+    /// The directories that were created only for the lock, innermost first.
+    private let createdDirectories: [String]
 
     /// Where a detached supervisor finds the lock of the command that started it.
     private static let shared: Int32 = 3
-    /// Who only looks whether a directory is locked is gone after an instant.
-    private static let patience: UInt64 = 1_000_000_000
+    /// The time to wait for a process that holds the lock briefly, only to test it.
+    private static let timeout: UInt64 = 1_000_000_000
 
-    /// - Parameters:
-    ///   - directory: the cluster's.
-    ///   - beside: names a command that starts another cluster, for who finds one there.
-    /// - Returns: the lock, until it is released.
-    /// - Throws: who is in there.
-    public static func take(
+    /// Locks a cluster's directory, or throws an error that identifies the holder.
+    ///
+    /// `beside` returns the command that starts a second cluster, for the error's hint.
+    public static func acquire(
         _ directory: ClusterDirectory,
         beside: () -> String
     ) throws(ClusterError) -> DirectoryLock {
-        if self.isOpen(self.shared, directory), flock(self.shared, LOCK_EX | LOCK_NB) == 0 {
+        if self.isDescriptor(self.shared, of: directory), flock(self.shared, LOCK_EX | LOCK_NB) == 0 {
             // The nodes must not hold it, too.
             _ = fcntl(self.shared, F_SETFD, FD_CLOEXEC)
-            return DirectoryLock(file: self.shared, made: [])
+            return DirectoryLock(file: self.shared, createdDirectories: [])
         }
         let parent = directory.path.split(separator: "/").dropLast().joined(separator: "/")
         let made = [directory.path, "/" + parent].filter { !Files.exists($0) }
-        let attempt = try MainLoop.poll(for: self.patience, every: 50) {
-            self.attempt(directory, made)
+        let attempt = try MainLoop.poll(for: self.timeout, every: 50) {
+            self.tryAcquire(directory, created: made)
         }
         switch attempt {
         case .done(let lock): return lock
         case .failed(let error): throw error
-        case .runs(let state): throw state.runsAlready(beside: beside())
+        case .alreadyRunning(let state): throw state.alreadyRunningError(beside: beside())
         case nil:
             let name = directory.path.split(separator: "/").last.map(String.init) ?? ""
-            let choice = ClusterDirectory.choice(of: name)
+            let choice = ClusterDirectory.clusterOption(for: name)
             throw ClusterError(
                 "another \"atoll up\" is already starting the cluster in \(directory.path)",
                 hint: "Check it: atoll status\(choice); stop it: atoll down\(choice); or "
@@ -52,22 +49,22 @@ public struct DirectoryLock: Sendable {
     private enum Attempt {
         case done(DirectoryLock)
         case failed(ClusterError)
-        case runs(ClusterState)
+        case alreadyRunning(ClusterState)
     }
 
-    /// Nil while somebody holds the lock who has not said who it is.
-    private static func attempt(_ directory: ClusterDirectory, _ made: [String]) -> Attempt? {
+    /// Tries once to lock; nil if the holder has not written its state file yet.
+    private static func tryAcquire(_ directory: ClusterDirectory, created made: [String]) -> Attempt? {
         do throws(ClusterError) {
             let file = try self.open(directory)
-            if flock(file, LOCK_EX | LOCK_NB) == 0, self.isOpen(file, directory) {
-                return .done(DirectoryLock(file: file, made: made))
+            if flock(file, LOCK_EX | LOCK_NB) == 0, self.isDescriptor(file, of: directory) {
+                return .done(DirectoryLock(file: file, createdDirectories: made))
             }
             close(file)
         } catch {
             return .failed(error)
         }
         guard let state = ClusterState.read(from: directory), state.isRunning else { return nil }
-        return .runs(state)
+        return .alreadyRunning(state)
     }
 
     private static func open(_ directory: ClusterDirectory) throws(ClusterError) -> Int32 {
@@ -84,7 +81,7 @@ public struct DirectoryLock: Sendable {
     }
 
     /// Whether a descriptor is of the directory that has this path now.
-    private static func isOpen(_ file: Int32, _ directory: ClusterDirectory) -> Bool {
+    private static func isDescriptor(_ file: Int32, of directory: ClusterDirectory) -> Bool {
         var opened = stat()
         var named = stat()
         return fstat(file, &opened) == 0 && stat(directory.path, &named) == 0
@@ -92,12 +89,12 @@ public struct DirectoryLock: Sendable {
     }
 
     /// Whether the directory was deleted, moved or replaced since it was locked.
-    public func hasLost(_ directory: ClusterDirectory) -> Bool {
-        Files.isGone(directory.path)
-            || Files.exists(directory.path) && !Self.isOpen(self.file, directory)
+    public func isStale(for directory: ClusterDirectory) -> Bool {
+        Files.isMissing(directory.path)
+            || Files.exists(directory.path) && !Self.isDescriptor(self.file, of: directory)
     }
 
-    /// Whether somebody starts or runs a cluster there.
+    /// Whether a process is starting or running a cluster in the directory.
     public static func isHeld(_ directory: ClusterDirectory) -> Bool {
         let file = Glibc.open(directory.path, O_RDONLY | O_DIRECTORY | O_CLOEXEC)
         guard file >= 0 else { return false }
@@ -105,30 +102,29 @@ public struct DirectoryLock: Sendable {
         return flock(file, LOCK_SH | LOCK_NB) != 0
     }
 
-    /// Keeps it for the program that this process is about to become.
-    public func passOn() {
+    /// Lets the lock survive this process's next `exec`.
+    public func keepAcrossExec() {
         dup2(self.file, Self.shared)
         _ = fcntl(Self.shared, F_SETFD, 0)
     }
 
-    /// Gives it back; a start that was refused leaves no directory behind.
+    /// Releases the lock, and removes the empty directories of a rejected start.
     public func release() {
-        // Fails where anything is in them.
-        for path in self.made { rmdir(path) }
+        // This fails harmlessly if a directory is not empty.
+        for path in self.createdDirectories { rmdir(path) }
         close(self.file)
     }
 }
 
 extension ClusterDirectory {
-    /// Whether an `atoll up` is at work there and has not said yet who it is.
+    /// Whether an `atoll up` holds the lock but has not written its state file yet.
     public var isStarting: Bool {
         DirectoryLock.isHeld(self) && ClusterState.read(from: self)?.isRunning != true
     }
 
-    /// Waits for starts that began before, so that they can be stopped, too.
+    /// Waits for starts in progress, so that those clusters can be stopped too.
     ///
-    /// - Parameter name: a cluster; nil for all of this place.
-    /// - Throws: when the process has no room for a loop.
+    /// A nil `name` selects all clusters. Throws if no event loop can be created.
     public static func awaitStarts(of name: String?) throws(ClusterError) {
         let clusters = (name.map { [$0] } ?? Files.names(in: self.root)).map(Self.init(cluster:))
         // Reading much data takes a while before anything runs.
@@ -139,9 +135,9 @@ extension ClusterDirectory {
 }
 
 extension ClusterState {
-    /// `beside` is a command that starts another cluster.
-    public func runsAlready(beside: String) -> ClusterError {
-        let choice = ClusterDirectory.choice(of: self.name)
+    /// Returns the error for a duplicate start; `beside` is the command for a second cluster.
+    public func alreadyRunningError(beside: String) -> ClusterError {
+        let choice = ClusterDirectory.clusterOption(for: self.name)
         return ClusterError(
             "cluster \(self.name) is already running (process \(self.pid))",
             hint: "Check it: atoll status\(choice); stop it: atoll down\(choice); or start "

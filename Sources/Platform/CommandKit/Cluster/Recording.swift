@@ -16,15 +16,15 @@ public struct Recording: Equatable, Sendable {
     /// The main file of the `--history` layout; nil for a recording that owns its folder.
     private var file: String?
 
-    private static let ending = ".jsonl"
-    private static let firstName = "clients" + ending
+    private static let fileExtension = ".jsonl"
+    private static let clientsFileName = "clients" + fileExtension
 
     public init(_ folder: String) { self.folder = folder }
 
     /// The recording that a gateway writes to.
     public init(clients path: String) {
         self.folder = Files.directory(of: path)
-        self.file = path.hasSuffix("/" + Self.firstName) ? nil : path
+        self.file = path.hasSuffix("/" + Self.clientsFileName) ? nil : path
     }
 
     /// The recording that the last `--record` or `--history` option selects, if any.
@@ -46,11 +46,11 @@ public struct Recording: Equatable, Sendable {
         return self.file == nil ? path : "\(path) \(path).*.applies"
     }
 
-    public var clients: String { self.file ?? self.folder + "/" + Self.firstName }
-    public var simulation: String { self.file ?? self.part(of: "history") }
+    public var clients: String { self.file ?? self.folder + "/" + Self.clientsFileName }
+    public var simulation: String { self.file ?? self.partPath(of: "history") }
 
-    public func part(of node: String) -> String {
-        self.file.map { "\($0).\(node).applies" } ?? "\(self.folder)/\(node)\(Self.ending)"
+    public func partPath(of node: String) -> String {
+        self.file.map { "\($0).\(node).applies" } ?? "\(self.folder)/\(node)\(Self.fileExtension)"
     }
 
     /// The parts that exist, starting with the client operations.
@@ -60,28 +60,25 @@ public struct Recording: Equatable, Sendable {
     }
 
     private func isOtherPart(_ path: String) -> Bool {
-        guard let file else { return path != self.clients && path.hasSuffix(Self.ending) }
+        guard let file else { return path != self.clients && path.hasSuffix(Self.fileExtension) }
         // Node names have no dots: FILE.2.NODE.applies belongs to the recording FILE.2.
         let node = path.dropFirst(file.count + 1).prefix { $0 != "." }
-        return path == self.part(of: String(node))
+        return path == self.partPath(of: String(node))
     }
 
-    /// Refuses a folder that holds something: a recording cannot be made again, and is all that
-    /// its folder holds.
-    ///
-    /// - Throws: what is there, and the ways out.
-    public func checkIsFree() throws(ClusterError) {
+    /// Rejects a non-empty folder, because a recording is irreplaceable and needs its own folder.
+    public func checkIsEmpty() throws(ClusterError) {
         guard self.file == nil else { return }
         let other = "Choose another folder: --record FOLDER"
         guard !Files.exists(self.folder) || Files.isDirectory(self.folder) else {
             throw ClusterError("\(self.folder) is a file; a recording needs a folder", hint: other)
         }
         let held = Files.names(in: self.folder).filter { name in
-            !name.hasSuffix(Self.ending) || Self.holdsEvents(self.folder + "/" + name)
+            !name.hasSuffix(Self.fileExtension) || Self.holdsEvents(self.folder + "/" + name)
         }
         guard let first = held.first else { return }
         let more = held.count > 1 ? " and \(held.count - 1) more" : ""
-        guard held.allSatisfy({ $0.hasSuffix(Self.ending) }) else {
+        guard held.allSatisfy({ $0.hasSuffix(Self.fileExtension) }) else {
             throw ClusterError(
                 "\(self.folder) contains \(first)\(more); a recording needs an empty folder",
                 hint: other
@@ -94,7 +91,7 @@ public struct Recording: Equatable, Sendable {
         )
     }
 
-    /// A start that failed leaves files with their first line alone.
+    /// Whether a file has more than the header line that a failed start leaves.
     private static func holdsEvents(_ path: String) -> Bool {
         let size = Files.size(path)
         guard size > 0, size <= self.firstLineBytesMax, let bytes = try? Files.read(path) else {
@@ -107,8 +104,9 @@ public struct Recording: Equatable, Sendable {
     private static let firstLineBytesMax = 64 * 1024
     private static let firstLineStart = Array(#"{"type":"history","#.utf8)
 
-    /// Makes the folder and the clients' part, so that a wrong name is told before anything runs,
-    /// and removes empty parts; ``checkIsFree()`` has seen that nothing is lost.
+    /// Creates the folder and the clients' file, so that a bad path fails early.
+    ///
+    /// Also removes leftover parts, which ``checkIsEmpty()`` has found to be empty.
     public func prepare() throws(ClusterError) {
         do throws(FileError) {
             try Files.createDirectory(self.folder)

@@ -2,14 +2,14 @@ public import EventLoop
 import HTTPClient
 public import JSON
 
-/// Asks the endpoints of a cluster's regions about tables.
+/// Sends table requests to a cluster's regional endpoints.
 @MainLoop public final class TableClient {
-    /// Where clients ask, by region.
+    /// The endpoint port of each region.
     private let ports: [(region: String, port: UInt16)]
     private let loop: EventLoop
     private let http: HTTPClient
 
-    private static let patience: UInt64 = 60_000_000_000
+    private static let timeout: UInt64 = 60_000_000_000
 
     public init(_ cluster: ClusterState, on loop: EventLoop) {
         self.ports = cluster.regions.map { ($0.name, $0.port) }
@@ -17,9 +17,9 @@ public import JSON
         self.http = HTTPClient(loop)
     }
 
-    /// A table that is there, and stays: one that is just going is waited for.
+    /// Describes a table, first waiting for a deletion in progress to finish.
     public func find(_ table: String, in region: String) async throws(ClusterError) -> JSONValue? {
-        let deadline = self.loop.now + Self.patience
+        let deadline = self.loop.now + Self.timeout
         while true {
             let found = try await self.describe(table, in: region)
             guard found?["TableStatus"]?.string == "DELETING", self.loop.now < deadline else {
@@ -34,27 +34,27 @@ public import JSON
         _ table: String,
         in region: String
     ) async throws(ClusterError) -> JSONValue? {
-        let answer = try await self.send("DescribeTable", ["TableName": .string(table)], in: region)
-        if answer.status == 400, answer.json?.errorName == "ResourceNotFoundException" {
+        let response = try await self.send("DescribeTable", ["TableName": .string(table)], in: region)
+        if response.status == 400, response.json?.errorName == "ResourceNotFoundException" {
             return nil
         }
-        return try self.result(of: answer, "DescribeTable", region)["Table"]
+        return try self.result(of: response, "DescribeTable", region)["Table"]
     }
 
     /// The attribute of a table's time to live.
-    public func expiry(of table: String, in region: String) async throws(ClusterError) -> String? {
-        let question: JSONValue = ["TableName": .string(table)]
-        let answer = try await self.ask("DescribeTimeToLive", question, in: region)
-        return answer["TimeToLiveDescription"]?["AttributeName"]?.string
+    public func ttlAttribute(of table: String, in region: String) async throws(ClusterError) -> String? {
+        let query: JSONValue = ["TableName": .string(table)]
+        let response = try await self.call("DescribeTimeToLive", query, in: region)
+        return response["TimeToLiveDescription"]?["AttributeName"]?.string
     }
 
     /// Returns when a table and its replicas are active.
-    public func wait(
-        for table: String,
+    public func waitUntilActive(
+        _ table: String,
         in region: String,
         replicas: [String]
     ) async throws(ClusterError) {
-        let deadline = self.loop.now + Self.patience
+        let deadline = self.loop.now + Self.timeout
         while true {
             let description = try? await self.describe(table, in: region)
             let active =
@@ -76,42 +76,42 @@ public import JSON
         }
     }
 
-    /// Asks for any operation; a refusal is thrown.
-    public func ask(
+    /// Calls an operation, and throws if it is rejected.
+    public func call(
         _ operation: String,
         _ body: JSONValue,
         in region: String
     ) async throws(ClusterError) -> JSONValue {
-        let answer = try await self.send(operation, body, in: region)
-        return try self.result(of: answer, operation, region)
+        let response = try await self.send(operation, body, in: region)
+        return try self.result(of: response, operation, region)
     }
 
     private func send(
         _ operation: String,
         _ body: JSONValue,
         in region: String
-    ) async throws(ClusterError) -> HTTPAnswer {
+    ) async throws(ClusterError) -> HTTPClientResponse {
         guard let port = self.ports.first(where: { $0.region == region })?.port else {
             let known = self.ports.map(\.region).joined(separator: ", ")
             throw ClusterError("there is no region \(region)", hint: "Regions are \(known).")
         }
-        guard case .success(let answer) = await self.http.dynamoDB(operation, body, port: port)
+        guard case .success(let response) = await self.http.dynamoDB(operation, body, port: port)
         else {
             throw ClusterError(
                 "\(region) did not respond to \(operation)",
                 hint: "Check the cluster: atoll status"
             )
         }
-        return answer
+        return response
     }
 
     private func result(
-        of answer: HTTPAnswer,
+        of response: HTTPClientResponse,
         _ operation: String,
         _ region: String
     ) throws(ClusterError) -> JSONValue {
-        if answer.status == 200 { return answer.json ?? .null }
-        let message = answer.json?.errorMessage ?? answer.text
+        if response.status == 200 { return response.json ?? .null }
+        let message = response.json?.errorMessage ?? response.text
         throw ClusterError("\(region) rejected \(operation): \(message)", hint: "")
     }
 }

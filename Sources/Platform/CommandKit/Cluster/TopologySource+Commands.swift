@@ -4,7 +4,7 @@ public import Topology
 extension TopologySource {
     public var digest: String { TopologyFiles.digest(self.bytes) }
 
-    /// The one that a word of the command line means.
+    /// Resolves a command-line argument to a topology.
     public static func named(_ word: String) throws(ClusterError) -> TopologySource {
         do throws(TopologyError) {
             return try TopologySource(nameOrPath: word)

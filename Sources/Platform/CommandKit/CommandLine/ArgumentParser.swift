@@ -1,13 +1,13 @@
 import Topology
 import UserText
 
-/// A command line that was understood.
+/// A successfully parsed command line.
 public struct ParsedCommand: Sendable {
     public var spec: CommandSpec
     public var positionals: [String]
     /// Options in the order given; switches have an empty value.
     public var options: [(name: String, value: String)]
-    /// The words behind `--`, of a command that runs another one.
+    /// The arguments after `--`, for a command that runs another program.
     public var program: [String] = []
     /// The former name that selected the command, if one did.
     public var alias: String?
@@ -22,8 +22,8 @@ public struct ParsedCommand: Sendable {
 
     public func has(_ name: String) -> Bool { self.value(name) != nil }
 
-    /// What commands for the same cluster need: who had to choose one has to choose it again.
-    public var choice: String {
+    /// The `--cluster` option to repeat in suggested commands; empty if none was given.
+    public var clusterOption: String {
         self.value("--cluster").map { " --cluster " + Escape.shell($0) } ?? ""
     }
 
@@ -33,19 +33,19 @@ public struct ParsedCommand: Sendable {
     }
 }
 
-/// What a command line asks for.
+/// The action that a command line requests.
 public enum CommandRequest: Sendable {
     case run(ParsedCommand)
     /// Help for one command, or for all whose path starts with these words.
     case help([String])
-    /// The same, however long it is.
+    /// The full help, which may exceed one screen.
     case manual([String])
 }
 
 /// A command line that cannot be understood; ends the process with status 2.
 public struct UsageError: Error, Equatable, Sendable {
     public var message: String
-    /// What to do next, as whole sentences.
+    /// The suggested next step, in full sentences.
     public var hint: String
 
     public init(_ message: String, hint: String) {
@@ -54,21 +54,21 @@ public struct UsageError: Error, Equatable, Sendable {
     }
 }
 
-/// Turns words into a command: `--name value`, `--name=value`, `--` ends the options.
+/// Parses arguments into a command: `--name value`, `--name=value`, and `--` to end the options.
 public struct ArgumentParser: Sendable {
     public var commands: [CommandSpec]
 
     public init(commands: [CommandSpec]) { self.commands = commands }
 
-    /// Resolves aliases to current names, and calls `warn` for each deprecated name in `words`.
+    /// Resolves aliases to current names, and calls `warn` for each deprecated name in use.
     public func parse(
-        _ words: [String],
+        _ argv: [String],
         warn: (String) -> Void = { _ in }
     ) throws(UsageError) -> CommandRequest {
-        guard let first = words.first else { return .help([]) }
+        guard let first = argv.first else { return .help([]) }
         if first == "--help" || first == "-h" { return .help([]) }
         if first == "--version" { return try self.parse(["version"]) }
-        let (current, alias) = self.resolvingAlias(Array(words.drop { $0 == "help" }), warn)
+        let (current, alias) = self.resolvingAlias(Array(argv.drop { $0 == "help" }), warn)
         if first == "help" { return .manual(current) }
         let spec = try self.command(in: current)
         guard let spec else { return .help(Array(current.prefix { !$0.hasPrefix("-") })) }
@@ -77,99 +77,98 @@ public struct ArgumentParser: Sendable {
         return try self.parse(arguments, of: spec, alias: alias)
     }
 
-    /// The command with the longest path that the words start with; nil when only help was asked
-    /// for a group of commands.
-    private func command(in words: [String]) throws(UsageError) -> CommandSpec? {
-        let matches = self.commands.filter { words.starts(with: $0.path) }
-        let group = self.commands.verbs(of: words[0])
+    /// Returns the command with the longest matching path; nil if a group's help was requested.
+    private func command(in argv: [String]) throws(UsageError) -> CommandSpec? {
+        let matches = self.commands.filter { argv.starts(with: $0.path) }
+        let group = self.commands.verbs(of: argv[0])
         if let spec = matches.max(by: { $0.path.count < $1.path.count }) {
             // People who write "atoll node" mean the group, and not the process of that name.
-            let isOfProcess = words.count > 1 && words[1].hasPrefix("--") && words[1] != "--help"
+            let isOfProcess = argv.count > 1 && argv[1].hasPrefix("--") && argv[1] != "--help"
             if !spec.isInternal || group.isEmpty || isOfProcess { return spec }
         }
         if group.isEmpty {
             throw UsageError(
-                "unknown command \"\(words[0])\"",
-                hint: self.commands.suggestion(for: words[0])
+                "unknown command \"\(argv[0])\"",
+                hint: self.commands.suggestion(for: argv[0])
                     + "\"atoll --help\" lists the commands."
             )
         }
         let known = group.map(\.verb)
         let list = known.joined(separator: ", ")
-        let showing = self.commands.first { $0.name == words[0] + "s" }
+        let showing = self.commands.first { $0.name == argv[0] + "s" }
         let more =
             (showing.map { "\"atoll \($0.name)\" shows the existing ones. " } ?? "")
-            + "\"atoll \(words[0]) --help\" lists the subcommands."
-        guard words.count > 1 else {
+            + "\"atoll \(argv[0]) --help\" lists the subcommands."
+        guard argv.count > 1 else {
             throw UsageError(
-                "\"atoll \(words[0])\" needs one of: \(list)",
-                hint: self.faultAdvice(for: words) + more
+                "\"atoll \(argv[0])\" needs one of: \(list)",
+                hint: self.faultAdvice(for: argv) + more
             )
         }
-        if words[1] == "--help" || words[1] == "-h" { return nil }
-        let nearest = self.didYouMean(words[1], known, prefix: words[0] + " ")
+        if argv[1] == "--help" || argv[1] == "-h" { return nil }
+        let nearest = self.didYouMean(argv[1], known, prefix: argv[0] + " ")
         throw UsageError(
-            "unknown command \"\(words[0]) \(words[1])\"; expected one of: \(list)",
-            hint: (nearest.isEmpty ? self.faultAdvice(for: words) : nearest) + more
+            "unknown command \"\(argv[0]) \(argv[1])\"; expected one of: \(list)",
+            hint: (nearest.isEmpty ? self.faultAdvice(for: argv) : nearest) + more
         )
     }
 
     /// Suggests the fault that shares its name with a noun, as `partition` does; may be empty.
-    private func faultAdvice(for words: [String]) -> String {
-        guard let fault = self.commands.first(where: { $0.path == ["fault", words[0]] })
+    private func faultAdvice(for argv: [String]) -> String {
+        guard let fault = self.commands.first(where: { $0.path == ["fault", argv[0]] })
         else { return "" }
-        let typed = words.map { Escape.shell($0) }.joined(separator: " ")
-        let line = words.count > 1 ? "fault " + typed : fault.synopsis
+        let typed = argv.map { Escape.shell($0) }.joined(separator: " ")
+        let line = argv.count > 1 ? "fault " + typed : fault.synopsis
         return "To \(fault.summary): atoll \(line)\n  "
     }
 
-    /// Replaces a former command name at the start of `words` with the current name.
+    /// Replaces a former command name at the start of the arguments with the current name.
     private func resolvingAlias(
-        _ words: [String],
+        _ argv: [String],
         _ warn: (String) -> Void
     ) -> (words: [String], alias: String?) {
         for spec in self.commands {
             for name in spec.formerNames {
                 let path = name.split(separator: " ").map(String.init)
-                guard words.starts(with: path) else { continue }
+                guard argv.starts(with: path) else { continue }
                 warn("\"atoll \(name)\" is deprecated; use \"atoll \(spec.name)\"")
-                return (spec.path + words.dropFirst(path.count), name)
+                return (spec.path + argv.dropFirst(path.count), name)
             }
         }
-        return (words, nil)
+        return (argv, nil)
     }
 
-    private func parse(_ words: [String], of spec: CommandSpec, alias: String?) throws(UsageError)
+    private func parse(_ argv: [String], of spec: CommandSpec, alias: String?) throws(UsageError)
         -> CommandRequest
     {
         var parsed = ParsedCommand(spec: spec, positionals: [], options: [], alias: alias)
         var index = 0
         var optionsEnded = false
-        while index < words.count {
-            let word = words[index]
+        while index < argv.count {
+            let word = argv[index]
             index += 1
             if optionsEnded || !word.hasPrefix("-") || word == "-" {
                 parsed.positionals.append(word)
             } else if word == "--", spec.runsProgram {
-                parsed.program = Array(words[index...])
-                index = words.count
+                parsed.program = Array(argv[index...])
+                index = argv.count
             } else if word == "--" {
                 optionsEnded = true
             } else if word == "--help" || word == "-h" {
                 return .help(spec.path)
             } else {
-                try self.option(word, words, &index, &parsed)
+                try self.parseOption(word, in: argv, at: &index, into: &parsed)
             }
         }
         try self.checkPositionals(of: parsed)
         return .run(parsed)
     }
 
-    private func option(
+    private func parseOption(
         _ word: String,
-        _ words: [String],
-        _ index: inout Int,
-        _ parsed: inout ParsedCommand
+        in argv: [String],
+        at index: inout Int,
+        into parsed: inout ParsedCommand
     ) throws(UsageError) {
         let spec = parsed.spec
         let parts = word.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false)
@@ -191,8 +190,8 @@ public struct ArgumentParser: Sendable {
         }
         if parts.count > 1 {
             parsed.options.append((option.name, String(parts[1])))
-        } else if index < words.count, !words[index].hasPrefix("--") {
-            parsed.options.append((option.name, words[index]))
+        } else if index < argv.count, !argv[index].hasPrefix("--") {
+            parsed.options.append((option.name, argv[index]))
             index += 1
         } else {
             throw UsageError(

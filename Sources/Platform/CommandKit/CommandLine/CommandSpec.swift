@@ -1,17 +1,17 @@
 import Topology
 
-/// What one command of `atoll` takes and does: the parser, the help and the suggestions read it.
+/// The specification of one `atoll` command, shared by the parser, help and suggestions.
 public struct CommandSpec: Sendable {
-    /// A word that stands on its own, in order.
+    /// A positional argument.
     public struct Positional: Sendable {
         public var name: String
         public var help: String
         public var isOptional: Bool
-        /// The last one, which takes all words that follow.
+        /// Whether this last positional takes all remaining arguments.
         public var isRepeated: Bool
     }
 
-    /// A word that starts with two dashes, with or without a value.
+    /// An option that starts with two dashes, with or without a value.
     public struct Option: Sendable {
         public var name: String
         /// How help names the value; nil for a switch.
@@ -38,18 +38,18 @@ public struct CommandSpec: Sendable {
     public var positionals: [Positional] = []
     public var options: [Option] = []
     public var examples: [Example] = []
-    /// What the exit statuses from 0 on mean, where they say more than done or failed.
-    public var exits: [String] = []
+    /// The meanings of the exit statuses from 0, if they go beyond success and failure.
+    public var exitStatuses: [String] = []
     /// Hidden aliases that still work and print a deprecation warning.
     public var formerNames: [String] = []
-    /// Takes a program and its words behind `--`.
+    /// Whether the command takes a program and its arguments after `--`.
     public var runsProgram = false
     /// Started by other commands; absent from the list of commands.
     public var isInternal: Bool
 
     public var name: String { self.path.joined(separator: " ") }
 
-    /// What is done to the noun; empty where the command is one word.
+    /// The subcommand's name; empty for a one-word command.
     public var verb: String { self.path.dropFirst().first ?? "" }
 
     /// `fault slow A B`.
@@ -97,10 +97,10 @@ public struct CommandSpec: Sendable {
 }
 
 extension [CommandSpec] {
-    /// Those that people write.
+    /// The commands that are not internal.
     var shown: Self { self.filter { !$0.isInternal } }
 
-    /// What can be done to a noun.
+    /// Returns a noun's subcommands.
     func verbs(of noun: String) -> Self { self.filter { $0.path[0] == noun && $0.path.count > 1 } }
 
     /// Advice for a word that is not a command, ready to precede another sentence; may be empty.
@@ -110,9 +110,9 @@ extension [CommandSpec] {
             "start": "up", "stop": "down", "pause": "fault pause-replication",
             "outage": "fault region-down", "story": "demo", "stories": "demo",
         ]
-        let whole = self.shown.filter { $0.verb == word || $0.formerNames.contains(word) }
+        let exactMatches = self.shown.filter { $0.verb == word || $0.formerNames.contains(word) }
         let near = synonyms[word] ?? Suggestion.nearest(to: word, among: self.nouns + ["help"])
-        let names = whole.isEmpty ? near.map { [$0] } ?? [] : whole.map(\.name)
+        let names = exactMatches.isEmpty ? near.map { [$0] } ?? [] : exactMatches.map(\.name)
         let list = names.map { "\"\($0)\"" }.joined(separator: " or ")
         return list.isEmpty ? "" : "Did you mean \(list)? "
     }
@@ -164,7 +164,7 @@ extension CommandSpec {
     ///     ~ fault murder                        a former name of it, or of the option above
     ///     (--old): deprecated; use --new        hidden; prints this text as a warning
     ///     = it is dead                          what the exit statuses mean, from 0 on
-    public static func all(in text: String) -> [CommandSpec] {
+    public static func parse(_ text: String) -> [CommandSpec] {
         text.split(separator: "\n", omittingEmptySubsequences: false).split(separator: "").map {
             CommandSpec(lines: $0)
         }
@@ -184,7 +184,7 @@ extension CommandSpec {
                     )
                 )
             case "~": self.add(former: String(line.dropFirst(2)))
-            case "=": self.exits.append(String(line.dropFirst(2)))
+            case "=": self.exitStatuses.append(String(line.dropFirst(2)))
             default: self.add(Self.entry(line))
             }
         }
@@ -197,7 +197,7 @@ extension CommandSpec {
 
     private typealias Entry = (words: [String], text: String, isInternal: Bool)
 
-    /// The words before the first colon, and what is said of them behind it.
+    /// Splits a line at its first colon into names and a description.
     private static func entry(_ line: Substring) -> Entry {
         let parts = line.split(separator: ":", maxSplits: 1)
         let isInternal = line.first == "("

@@ -1,4 +1,4 @@
-/// Options that many commands have, as ``CommandSpec/all(in:)`` reads them.
+/// Options that many commands share, in the format of ``CommandSpec/parse(_:)``.
 public enum CommonOptions {
     public static let cluster =
         "--cluster NAME: the cluster to use (default: the only one running)"

@@ -1,6 +1,7 @@
-/// Help for people, made from the same specifications that the parser reads.
+/// Renders help from the same specifications that the parser reads.
 ///
-/// `--help` fits a screen, so specifications name first what is needed most; `atoll help` is whole.
+/// `--help` is cut to one screen, so specifications list the most useful entries first. `atoll
+/// help` shows everything.
 public struct HelpText {
     public static let screenRows = 24
     static let purpose = "DynamoDB global tables on one machine, with lag, conflicts and failover"
@@ -18,15 +19,15 @@ public struct HelpText {
     }
 
     /// Help for one command, for a noun such as `fault`, or for everything.
-    public func text(for path: [String], isWhole: Bool = false) throws(UsageError) -> String {
+    public func text(for path: [String], isFull: Bool = false) throws(UsageError) -> String {
         guard let noun = path.first else {
-            return isWhole ? self.index : self.overview
+            return isFull ? self.index : self.overview
         }
         let verbs = path.count == 1 ? self.commands.verbs(of: noun) : []
         if let spec = self.commands.first(where: { $0.path == path }),
             verbs.isEmpty || !spec.isInternal
         {
-            return isWhole ? self.page(spec, verbs) : self.screen(spec, verbs)
+            return isFull ? self.page(spec, verbs) : self.briefPage(spec, verbs)
         }
         if let first = verbs.first {
             return self.list(self.commands.filter { $0.name == noun + "s" } + verbs)
@@ -76,13 +77,13 @@ public struct HelpText {
     // MARK: One command
 
     /// The page, or as much of it as fits.
-    private func screen(_ spec: CommandSpec, _ verbs: [CommandSpec]) -> String {
+    private func briefPage(_ spec: CommandSpec, _ verbs: [CommandSpec]) -> String {
         var brief = spec
         var text = self.page(spec, verbs)
         var explained = spec.shownOptions.count
         while text.count(where: { $0 == "\n" }) > Self.screenRows, explained > 0 {
-            if brief.examples.count > 3 || !brief.exits.isEmpty {
-                (brief.examples, brief.exits) = (Array(brief.examples.prefix(3)), [])
+            if brief.examples.count > 3 || !brief.exitStatuses.isEmpty {
+                (brief.examples, brief.exitStatuses) = (Array(brief.examples.prefix(3)), [])
             } else {
                 explained -= 1
             }
@@ -100,17 +101,17 @@ public struct HelpText {
         func section(_ title: String, _ body: String) -> String {
             body.isEmpty ? "" : "\n\(title):\n" + body
         }
-        let title = ReportTable.broken("atoll \(spec.name): \(spec.summary)", at: self.width)
+        let title = ReportTable.wrapped("atoll \(spec.name): \(spec.summary)", at: self.width)
         let options = self.table(spec.shownOptions.map { ($0.synopsis, $0.help) })
         return title.map { self.style.bold($0) + "\n" }.joined() + "\nusage: \(spec.usage)\n"
             + self.table(spec.positionals.map { ($0.name, $0.help) })
-            + section("options", options + self.flowing(more))
+            + section("options", options + self.wrappedList(more))
             + section("examples", self.examples(spec.examples))
-            + section("exit status", self.table(spec.exits.enumerated().map { ("\($0)", $1) }))
+            + section("exit status", self.table(spec.exitStatuses.enumerated().map { ("\($0)", $1) }))
             + section("subcommands", self.list(verbs))
     }
 
-    /// Never broken, so that they can be copied.
+    /// Renders examples without wrapping, so that they can be copied.
     private func examples(_ examples: [CommandSpec.Example]) -> String {
         let widest = examples.map(\.line.count).max() ?? 0
         let isAligned = examples.allSatisfy { widest + $0.purpose.count + 6 <= self.width }
@@ -126,12 +127,12 @@ public struct HelpText {
 
     private func table(_ rows: [(String, String)]) -> String {
         var table = ReportTable(indent: 2)
-        for (name, help) in rows { table.row([.plain(name), .plain(help)]) }
+        for (name, help) in rows { table.addRow([.plain(name), .plain(help)]) }
         return table.rendered(self.style)
     }
 
-    private func flowing(_ words: [String]) -> String {
-        ReportTable.broken(words.joined(separator: " "), at: min(self.width, 80) - 2).map {
+    private func wrappedList(_ words: [String]) -> String {
+        ReportTable.wrapped(words.joined(separator: " "), at: min(self.width, 80) - 2).map {
             "  \($0)\n"
         }
         .joined()

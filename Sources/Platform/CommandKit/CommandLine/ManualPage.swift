@@ -19,7 +19,7 @@ public enum ManualPage {
         var lines = [".SS " + self.escaped(spec.usage), self.escaped(spec.summary)]
         lines += spec.positionals.flatMap { self.item($0.name, $0.help) }
         lines += spec.shownOptions.flatMap { self.item($0.synopsis, $0.help) }
-        lines += spec.exits.enumerated().flatMap { self.item("exit status \($0)", $1) }
+        lines += spec.exitStatuses.enumerated().flatMap { self.item("exit status \($0)", $1) }
         lines += spec.examples.flatMap { self.item("$ " + $0.line, $0.purpose) }
         return lines
     }
@@ -28,7 +28,7 @@ public enum ManualPage {
         [".TP", "\\fB\(self.escaped(name))\\fR", self.escaped(help)]
     }
 
-    /// Dashes and quotes stay what a shell takes; no text begins a request.
+    /// Escapes text for roff, keeping dashes and quotes valid for a shell.
     private static func escaped(_ text: String) -> String {
         let names: [Character: String] = [
             "\\": "\\e", "-": "\\-", "\"": "\\(dq", "'": "\\(aq", "…": "...",

@@ -1,7 +1,7 @@
 public import Primitives
 public import Topology
 
-/// Quantities of the command line, with errors that say what may be written.
+/// Parses quantities in options, with errors that name the accepted formats.
 public enum OptionValue {
     public static func duration(_ option: String, _ text: String) throws(ClusterError) -> UInt64 {
         try self.read(option, text, .duration, Quantity.duration)

@@ -1,12 +1,12 @@
 import UserText
 
-/// An `atoll up` as somebody asked for it, to name commands that start the same again.
+/// A parsed `atoll up` command, from which restart command lines are derived.
 public struct StartCommand: Sendable {
     private var command: ParsedCommand
 
     public static let defaultTopology = "three-regions"
-    /// What a start says once about data that are there.
-    public static let aboutData = ["--fresh", "--fresh-region"]
+    /// The options that erase data, which a restart must not repeat.
+    public static let dataResetOptions = ["--fresh", "--fresh-region"]
 
     public init(_ command: ParsedCommand) { self.command = command }
 
@@ -18,27 +18,27 @@ public struct StartCommand: Sendable {
     /// The lines that launchers of DynamoDB Local wait for.
     public var localBanner: String? { self.command.value("--local-banner") }
 
-    /// Somebody else started this process and waits until it serves.
+    /// Whether a parent process started this one and is waiting until it serves.
     public var isDetached: Bool { self.command.has("--detached") }
 
-    /// The words behind `atoll` for the process that goes on in the background.
-    public var detachedWords: [String] {
+    /// The arguments for the background process.
+    public var detachedArguments: [String] {
         var other = self
         other.command.options.removeAll { ["--detach", "--die-with-parent"].contains($0.name) }
         other.command.options.append(("--detached", ""))
-        return other.words
+        return other.arguments
     }
 
-    /// The words behind `atoll` that start a running cluster again, with the data that it has then.
-    public func wordsToGoOn(under topology: String, as cluster: String) -> [String] {
+    /// Returns the arguments that restart a running cluster and keep its data.
+    public func restartArguments(topology: String, cluster: String) -> [String] {
         var other = self
         other.command.positionals = [topology]
-        other.command.options.removeAll { (Self.aboutData + ["--cluster"]).contains($0.name) }
+        other.command.options.removeAll { (Self.dataResetOptions + ["--cluster"]).contains($0.name) }
         other.command.options.append(("--cluster", cluster))
-        return other.words
+        return other.arguments
     }
 
-    /// The options that say how the cluster runs, and that no file remembers; with their values.
+    /// The runtime options that no file stores, with their values.
     public var settings: [String] {
         [
             "--replication", "--time", "--global-endpoint", "--listen", "--api-listen", "--traces",
@@ -48,7 +48,7 @@ public struct StartCommand: Sendable {
             + ["--attach", "--immediate"].filter(self.command.has)
     }
 
-    private var words: [String] {
+    private var arguments: [String] {
         let options = self.command.options.flatMap { option -> [String] in
             let spec = self.command.spec.options.first { $0.name == option.name }
             return spec?.value == nil ? [option.name] : [option.name, option.value]
@@ -78,11 +78,11 @@ public struct StartCommand: Sendable {
             other.command.options[index].name = "--detach"
         }
         other.command.options += added
-        return (["atoll"] + other.words.map(Escape.shell)).joined(separator: " ")
+        return (["atoll"] + other.arguments.map(Escape.shell)).joined(separator: " ")
     }
 
-    /// The same with empty tables.
-    public var beginningAnew: String {
-        self.line(without: Self.aboutData, adding: [("--fresh", "")])
+    /// This command line with `--fresh`.
+    public var freshStartLine: String {
+        self.line(without: Self.dataResetOptions, adding: [("--fresh", "")])
     }
 }

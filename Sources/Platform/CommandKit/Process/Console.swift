@@ -11,15 +11,15 @@ public struct Console: Sendable {
 
     /// Colours only on terminals, and never when `NO_COLOR` is set (no-color.org).
     public init() {
-        let isWelcome = getenv("NO_COLOR").map { $0.pointee == 0 } ?? true
+        let allowsColor = getenv("NO_COLOR").map { $0.pointee == 0 } ?? true
         self.style = TextStyle(
-            isColored: isWelcome && isatty(STDOUT_FILENO) == 1,
+            isColored: allowsColor && isatty(STDOUT_FILENO) == 1,
             width: Self.width(of: STDOUT_FILENO)
         )
-        self.errorStyle = TextStyle(isColored: isWelcome && isatty(STDERR_FILENO) == 1)
+        self.errorStyle = TextStyle(isColored: allowsColor && isatty(STDERR_FILENO) == 1)
     }
 
-    /// Columns of a terminal; nil for anything else, and for one that does not know.
+    /// Returns a terminal's width in columns; nil if it is unknown or the file is not a terminal.
     private static func width(of file: Int32) -> Int? {
         var size = winsize()
         guard ioctl(file, UInt(TIOCGWINSZ), &size) == 0, size.ws_col > 0 else { return nil }
@@ -36,26 +36,26 @@ public struct Console: Sendable {
     @discardableResult
     public func printVerbatim(_ text: String) -> Bool {
         if Files.write(Array(text.utf8), to: STDOUT_FILENO) { return true }
-        // A reader who has gone, behind a pipe or a terminal, misses nothing.
-        if errno != EPIPE, errno != EIO { Self.refusal = errno }
+        // A closed pipe or terminal is not an error.
+        if errno != EPIPE, errno != EIO { Self.outputErrno = errno }
         return false
     }
 
-    /// Why something that was printed has not arrived.
+    /// The `errno` of a failed write to standard output.
     ///
-    /// Safe because it is one word, which is read when all else is over.
-    private nonisolated(unsafe) static var refusal: Int32 = 0
+    /// Safe because it is one machine word that is read only at exit.
+    private nonisolated(unsafe) static var outputErrno: Int32 = 0
 
-    /// What a process ends with: results that nobody got are no success.
+    /// Returns the final exit code, turning success into failure if output was lost.
     public func exitCode(after code: Int32) -> Int32 {
-        guard code == ExitCode.done, Self.refusal != 0 else { return code }
-        self.error("standard output: \(String(cString: strerror(Self.refusal)))")
+        guard code == ExitCode.success, Self.outputErrno != 0 else { return code }
+        self.error("standard output: \(String(cString: strerror(Self.outputErrno)))")
         return ExitCode.failed
     }
 
     public func print(_ json: JSONValue) { self.print(json.pretty() + "\n") }
 
-    /// JSON where the command says `--json`, else the text for people.
+    /// Prints JSON if the command has `--json`, and text otherwise.
     public func print(
         _ json: JSONValue,
         for command: ParsedCommand,
@@ -70,24 +70,24 @@ public struct Console: Sendable {
     }
 
     /// Prints to standard error.
-    public func printAside(_ text: String) {
+    public func printToStandardError(_ text: String) {
         Files.write(Array(Escape.output(text, style: self.errorStyle).utf8), to: STDERR_FILENO)
     }
 
     /// Prints `atoll: message` to standard error, followed by what to do next.
     public func error(_ message: String, hint: String = "") {
         let text = message + "\n" + (hint.isEmpty ? "" : "  \(hint)\n")
-        self.printAside(self.errorStyle.red("atoll: ") + Escape.output(text))
+        self.printToStandardError(self.errorStyle.red("atoll: ") + Escape.output(text))
     }
 }
 
-/// What a process ends with.
+/// The process exit codes.
 public enum ExitCode {
-    public static let done: Int32 = 0
+    public static let success: Int32 = 0
     public static let failed: Int32 = 1
-    public static let notUnderstood: Int32 = 2
-    /// Nothing was found wrong, and not everything could be looked at.
-    public static let undecided: Int32 = 2
-    /// Of a node's process: what it has on disk is damaged, and it will never start with that.
-    public static let damagedData: Int32 = 3
+    public static let usageError: Int32 = 2
+    /// No check failed, but some could not be completed.
+    public static let inconclusive: Int32 = 2
+    /// A node's data on disk is corrupt, so restarting it cannot help.
+    public static let corruptData: Int32 = 3
 }

@@ -3,13 +3,13 @@ import Glibc
 import Topology
 import UserText
 
-/// A file operation that failed, with what the system said.
+/// A failed file operation and its `errno`.
 public struct FileError: Error, Equatable, Sendable, CustomStringConvertible {
     public var operation: String
     public var path: String
     public var code: Int32
 
-    /// Of the system call that has just failed.
+    /// Captures the `errno` of the system call that has just failed.
     public init(_ operation: String, _ path: String) {
         self.init(operation: operation, path: path, code: errno)
     }
@@ -33,19 +33,19 @@ public enum Files {
         BuiltInFiles.contains(path) || access(path, F_OK) == 0
     }
 
-    /// Whether there is nothing for certain, and not only nothing that this process can see now.
-    public static func isGone(_ path: String) -> Bool {
+    /// Whether a path certainly does not exist, as opposed to being inaccessible.
+    public static func isMissing(_ path: String) -> Bool {
         access(path, F_OK) != 0 && (errno == ENOENT || errno == ENOTDIR)
     }
 
     /// When a file was last written, in nanoseconds since 1970; zero when there is none.
-    public static func modified(_ path: String) -> Int {
+    public static func modificationTime(_ path: String) -> Int {
         var information = stat()
         guard stat(path, &information) == 0 else { return 0 }
         return information.st_mtim.tv_sec * 1_000_000_000 + information.st_mtim.tv_nsec
     }
 
-    /// The folder that a path's last part lies in.
+    /// Returns a path's parent directory.
     public static func directory(of path: String) -> String {
         guard let slash = path.lastIndex(of: "/") else { return "." }
         return slash == path.startIndex ? "/" : String(path[..<slash])
@@ -56,7 +56,7 @@ public enum Files {
         return stat(path, &status) == 0 && status.st_mode & S_IFMT == S_IFDIR
     }
 
-    /// Bytes of a file, behind links too; zero for a device, and where there is none.
+    /// Returns a file's size, following symbolic links; zero for a device or a missing file.
     public static func size(_ path: String) -> Int {
         if let bytes = BuiltInFiles.bytes(at: path) { return bytes.count }
         var status = stat()
@@ -89,9 +89,9 @@ public enum Files {
         return Array(bytes.prefix(max(0, count)))
     }
 
-    /// The last line that says anything, of what was written to a log since it had some size.
+    /// Returns the last non-empty line appended to a log after it had the given size.
     ///
-    /// What is indented goes on from a line before.
+    /// Indented lines are continuations and are skipped.
     public static func lastLine(_ path: String, after size: Int = 0) -> String? {
         let written = self.size(path) - size
         guard written > 0 else { return nil }
@@ -99,14 +99,13 @@ public enum Files {
         return text.split(separator: "\n").last { $0.first != " " }.map(String.init)
     }
 
-    /// Replaces the file in one step, so that no reader sees half of it; writes into what is there
-    /// and is no file, such as a pipe.
+    /// Replaces a file atomically, or writes directly to a special file such as a pipe.
     public static func write(_ bytes: [UInt8], to path: String) throws(FileError) {
         try self.replace(path, by: bytes, syncs: false)
     }
 
-    /// Has the file hold this also after a power cut; if it does already, that needs no room.
-    public static func keep(_ bytes: [UInt8], in path: String) throws(FileError) {
+    /// Replaces a file and syncs it; unchanged contents are not rewritten and need no free space.
+    public static func writeDurably(_ bytes: [UInt8], to path: String) throws(FileError) {
         guard (try? self.read(path)) != bytes else { return }
         try self.replace(path, by: bytes, syncs: true)
         try self.sync(self.directory(of: path))
@@ -129,7 +128,7 @@ public enum Files {
     }
 
     private static func replace(_ path: String, by bytes: [UInt8], syncs: Bool) throws(FileError) {
-        let path = self.withoutLinks(path)
+        let path = self.resolvingSymlinks(path)
         var status = stat()
         if stat(path, &status) == 0, status.st_mode & S_IFMT != S_IFREG {
             return try self.write(bytes, into: path)
@@ -151,9 +150,9 @@ public enum Files {
         }
     }
 
-    /// Makes a file that nobody sees half of.
+    /// Creates a file atomically.
     ///
-    /// - Returns: false when there is one already, which stays.
+    /// - Returns: false if the file exists, in which case it is unchanged.
     public static func create(_ bytes: [UInt8], at path: String) throws(FileError) -> Bool {
         let temporary = "\(path).\(getpid())"
         try self.write(bytes, to: temporary)
@@ -170,7 +169,7 @@ public enum Files {
         guard self.write(bytes, to: file) else { throw FileError("write", path) }
     }
 
-    /// Writes all to an open file; false when it takes no more, which `errno` explains.
+    /// Writes all bytes to a descriptor; returns false and sets `errno` on failure.
     @discardableResult
     public static func write(_ bytes: [UInt8], to file: Int32) -> Bool {
         var rest = bytes[...]
@@ -178,9 +177,9 @@ public enum Files {
             let count = rest.withUnsafeBytes { Glibc.write(file, $0.baseAddress, $0.count) }
             if count < 0 && errno == EINTR { continue }
             if count < 0 && errno == EAGAIN {
-                // A pipe that its maker has told not to wait.
-                var wish = pollfd(fd: file, events: Int16(POLLOUT), revents: 0)
-                poll(&wish, 1, -1)
+                // The descriptor is a non-blocking pipe.
+                var descriptor = pollfd(fd: file, events: Int16(POLLOUT), revents: 0)
+                poll(&descriptor, 1, -1)
                 continue
             }
             guard count > 0 else { return false }
@@ -214,7 +213,7 @@ public enum Files {
         }
     }
 
-    /// Deletes a file, or a directory with all that is in it; nothing there is fine.
+    /// Deletes a file or a directory tree; a missing path is not an error.
     public static func remove(_ path: String) throws(FileError) {
         var status = stat()
         guard lstat(path, &status) == 0 else { return }
@@ -226,13 +225,13 @@ public enum Files {
         }
     }
 
-    /// What a directory holds, sorted; nothing when it cannot be read.
+    /// Returns a directory's sorted entries; empty if it is unreadable.
     public static func names(in directory: String) -> [String] {
         (BuiltInFiles.names(in: directory) + directoryEntries(directory)).sorted()
     }
 
-    /// The one path of a file that is there, whatever links lead to it; else the path as given.
-    public static func withoutLinks(_ path: String) -> String {
+    /// Returns the canonical path of an existing file, or else the path unchanged.
+    public static func resolvingSymlinks(_ path: String) -> String {
         guard let resolved = realpath(path, nil) else { return path }
         defer { free(resolved) }
         return String(cString: resolved)

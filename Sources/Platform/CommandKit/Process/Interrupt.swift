@@ -1,21 +1,22 @@
 import Glibc
 
-/// Ctrl-C for a command that goes on after it, or has something to clear away first.
+/// Handles Ctrl-C for a command that must continue or clean up afterwards.
 public enum Interrupt {
     private nonisolated(unsafe) static var flag: sig_atomic_t = 0
 
-    /// Whether it was pressed since ``forget()``.
-    public static var hasCome: Bool { self.flag != 0 }
+    /// Whether an interrupt has arrived since ``reset()``.
+    public static var wasReceived: Bool { self.flag != 0 }
 
-    public static func forget() { self.flag = 0 }
+    public static func reset() { self.flag = 0 }
 
-    /// Catches it, and other signals that are to mean the same, while something is done; without
-    /// `SA_RESTART`, so that whoever waits for input hears of it.
-    public static func whileCaught<Result>(
+    /// Catches SIGINT and the other given signals while `body` runs.
+    ///
+    /// `SA_RESTART` is not set, so a signal interrupts a blocking read.
+    public static func withHandler<Result>(
         also others: [Int32] = [],
         _ body: () throws(ClusterError) -> Result
     ) throws(ClusterError) -> Result {
-        self.forget()
+        self.reset()
         var action = sigaction()
         action.__sigaction_handler.sa_handler = { _ in Interrupt.flag = 1 }
         let formers = ([SIGINT] + others).map { number in

@@ -24,7 +24,7 @@ import Glibc
     public static func run<Value: Sendable>(
         _ body: @escaping @MainLoop (EventLoop) async throws(ClusterError) -> Value
     ) throws(ClusterError) -> Value {
-        try self.turn { loop -> Result<Value, ClusterError> in
+        try self.runToCompletion { loop -> Result<Value, ClusterError> in
             do throws(ClusterError) {
                 return .success(try await body(loop))
             } catch {
@@ -33,7 +33,7 @@ import Glibc
         }.get()
     }
 
-    private static func turn<Result: Sendable>(
+    private static func runToCompletion<Result: Sendable>(
         _ body: @escaping @MainLoop (EventLoop) async -> Result
     ) throws(ClusterError) -> Result {
         let executor = MainLoop.shared.executor
@@ -65,17 +65,16 @@ import Glibc
 }
 
 extension MainLoop {
-    /// For a command, which has no loop of its own: looks every so often until there is something,
-    /// or gives nil when patience has ended.
+    /// Runs a temporary loop and polls until there is a result; nil on timeout.
     public static func poll<Found: Sendable>(
-        for patience: UInt64,
+        for timeout: UInt64,
         every milliseconds: UInt64,
-        _ look: @escaping @MainLoop () -> Found?
+        _ check: @escaping @MainLoop () -> Found?
     ) throws(ClusterError) -> Found? {
         try self.run { loop in
-            let deadline = loop.now + patience
+            let deadline = loop.now + timeout
             while true {
-                if let found = look() { return found }
+                if let found = check() { return found }
                 guard loop.now < deadline else { return nil }
                 await loop.sleep(milliseconds: milliseconds)
             }

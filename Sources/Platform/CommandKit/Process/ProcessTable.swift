@@ -1,8 +1,8 @@
 import Glibc
 
-/// Whether a process is there.
+/// Reads the state of processes from `/proc`.
 public enum ProcessTable {
-    /// True while the process exists and is not a zombie, and started when it should have.
+    /// Whether a process exists, is not a zombie, and has the expected start time.
     public static func isAlive(_ pid: Int32, startTime: UInt64? = nil) -> Bool {
         guard pid > 0, kill(pid, 0) == 0 || errno == EPERM else { return false }
         guard let fields = self.fields(of: pid) else { return true }
@@ -19,8 +19,8 @@ public enum ProcessTable {
     /// Whether the process is stopped by a signal.
     public static func isStopped(_ pid: Int32) -> Bool { self.fields(of: pid)?.state == "T" }
 
-    /// Names the time since the machine was started.
-    public static let boot: String = {
+    /// The identifier of the machine's current boot.
+    public static let bootID: String = {
         guard let bytes = try? Files.read("/proc/sys/kernel/random/boot_id") else { return "" }
         return String(decoding: bytes.prefix { $0 > 0x20 }, as: UTF8.self)
     }()

@@ -1,18 +1,18 @@
-/// Lets one asynchronous sequence through at a time, in the order of arrival.
-@MainLoop public final class Turnstile {
+/// A first-in, first-out lock for asynchronous tasks.
+@MainLoop public final class AsyncMutex {
     private var isTaken = false
     private var waiters: [CheckedContinuation<Void, Never>] = []
 
     public init() {}
 
-    public func enter() async {
+    public func lock() async {
         if self.isTaken {
             await withCheckedContinuation { self.waiters.append($0) }
         }
         self.isTaken = true
     }
 
-    public func leave() {
+    public func unlock() {
         if self.waiters.isEmpty {
             self.isTaken = false
         } else {

@@ -1,6 +1,6 @@
 import UserText
 
-/// Text as a terminal shows it: how wide it is, and what must never reach one.
+/// Measures and sanitizes text for display in a terminal.
 public enum CellText {
     /// Columns that a character takes; zero for what shows nothing of its own.
     public static func columns(of character: Character) -> Int {
@@ -38,7 +38,7 @@ public enum CellText {
     ///
     /// It drops invisible characters and keeps only the first scalar of a composed one, because
     /// terminals disagree on their width. Use `Escape.terminal` wherever the width does not matter.
-    public static func line(_ text: String) -> String {
+    public static func sanitizedLine(_ text: String) -> String {
         guard !text.utf8.allSatisfy({ (0x20...0x7E).contains($0) }) else { return text }
         var line = ""
         for character in text {
@@ -51,8 +51,8 @@ public enum CellText {
         return line
     }
 
-    /// The beginning that fits, with an ellipsis for what does not.
-    public static func fitted(_ text: String, to width: Int, ellipsis: Character = "…") -> String {
+    /// Truncates text to a width, with an ellipsis.
+    public static func truncated(_ text: String, to width: Int, ellipsis: Character = "…") -> String {
         guard self.columns(of: text) > width else { return text }
         guard width > 0 else { return "" }
         var (line, room) = ("", width - 1)
@@ -64,8 +64,8 @@ public enum CellText {
         return line + String(ellipsis)
     }
 
-    /// A text in lines, broken between words; the last line takes what is left.
-    public static func broken(_ text: String, at width: Int, lines max: Int) -> [String] {
+    /// Wraps text at word boundaries; the last line takes any overflow.
+    public static func wrapped(_ text: String, at width: Int, lines max: Int) -> [String] {
         var (lines, used) = ([""], 0)
         for word in text.split(separator: " ") {
             let columns = self.columns(of: String(word))

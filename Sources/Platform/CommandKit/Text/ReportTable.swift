@@ -1,9 +1,9 @@
 import UserText
 
-/// Colours and the room for a line, when somebody is there to see them.
+/// The color and width settings for terminal output.
 public struct TextStyle: Sendable {
     public var isColored: Bool
-    /// Columns of the terminal; nil where lines may be as long as they are.
+    /// The terminal's width in columns; nil for no limit.
     public var width: Int?
 
     public init(isColored: Bool, width: Int? = nil) {
@@ -19,7 +19,7 @@ public struct TextStyle: Sendable {
     public func green(_ text: String) -> String { self.wrap(text, "32") }
     public func yellow(_ text: String) -> String { self.wrap(text, "33") }
 
-    /// The text without what colours it.
+    /// Returns the text without color codes.
     public static func plainText(_ text: String) -> String {
         guard text.contains("\u{1B}") else { return text }
         let parts = text.split(separator: "\u{1B}", omittingEmptySubsequences: false)
@@ -42,30 +42,30 @@ public struct TextStyle: Sendable {
 
 /// One field of a table, with its control characters escaped.
 public struct TableCell: Equatable, Sendable {
-    fileprivate enum Meaning { case plain, good, warning, bad, dim }
+    fileprivate enum Tone { case plain, good, warning, bad, dim }
 
     public let text: String
-    private let meaning: Meaning
+    private let tone: Tone
     /// Numbers are right-aligned.
     fileprivate let isNumber: Bool
 
-    private init(text: String, meaning: Meaning = .plain, isNumber: Bool = false) {
-        (self.text, self.meaning, self.isNumber) = (Escape.controls(text), meaning, isNumber)
+    private init(text: String, tone: Tone = .plain, isNumber: Bool = false) {
+        (self.text, self.tone, self.isNumber) = (Escape.controls(text), tone, isNumber)
     }
 
     public static func plain(_ text: String) -> Self { Self(text: text) }
     public static func number(_ text: String) -> Self { Self(text: text, isNumber: true) }
-    public static func good(_ text: String) -> Self { Self(text: text, meaning: .good) }
-    public static func warning(_ text: String) -> Self { Self(text: text, meaning: .warning) }
-    /// As a number, and to be looked at.
+    public static func good(_ text: String) -> Self { Self(text: text, tone: .good) }
+    public static func warning(_ text: String) -> Self { Self(text: text, tone: .warning) }
+    /// A right-aligned number that is highlighted as a warning.
     public static func warningNumber(_ text: String) -> Self {
-        Self(text: text, meaning: .warning, isNumber: true)
+        Self(text: text, tone: .warning, isNumber: true)
     }
-    public static func bad(_ text: String) -> Self { Self(text: text, meaning: .bad) }
-    public static func dim(_ text: String) -> Self { Self(text: text, meaning: .dim) }
+    public static func bad(_ text: String) -> Self { Self(text: text, tone: .bad) }
+    public static func dim(_ text: String) -> Self { Self(text: text, tone: .dim) }
 
     fileprivate func styled(_ text: String, _ style: TextStyle) -> String {
-        switch self.meaning {
+        switch self.tone {
         case .plain: text
         case .good: style.green(text)
         case .warning: style.yellow(text)
@@ -79,37 +79,34 @@ public struct TableCell: Equatable, Sendable {
 ///
 /// On a terminal that is too narrow the table gives up what matters least, so that no line wraps.
 public struct ReportTable: Sendable {
-    /// What a table can do without, by a column's heading.
-    public enum Concession: Sendable {
+    /// A rule that narrows the table, naming a column by its heading.
+    public enum ShrinkRule: Sendable {
         case drop(String)
-        /// Texts only: a number that lacks digits would be another one.
+        /// Truncates a text column; numbers are never truncated.
         case shorten(String, to: Int)
     }
 
     private let headings: [String]
     private var rows: [[TableCell]]
     private let indent: Int
-    private let concessions: [Concession]
+    private let shrinkRules: [ShrinkRule]
     private let gap = 2
 
-    /// - Parameters:
-    ///   - indent: blanks before each line.
-    ///   - headings: one a column, or none.
-    ///   - concessions: what matters least comes first.
+    /// Creates a table with optional headings; the shrink rules apply in order.
     public init(
         indent: Int = 0,
         headings: [String] = [],
-        conceding concessions: [Concession] = []
+        shrinking shrinkRules: [ShrinkRule] = []
     ) {
         self.indent = indent
-        self.concessions = concessions
+        self.shrinkRules = shrinkRules
         self.headings = headings
         self.rows = headings.isEmpty ? [] : [headings.map { .dim($0) }]
     }
 
     public var isEmpty: Bool { self.rows.isEmpty }
 
-    public mutating func row(_ cells: [TableCell]) { self.rows.append(cells) }
+    public mutating func addRow(_ cells: [TableCell]) { self.rows.append(cells) }
 
     /// The table as lines, each ended by a newline and without trailing blanks.
     public func rendered(_ style: TextStyle) -> String {
@@ -123,14 +120,14 @@ public struct ReportTable: Sendable {
     private struct Column {
         let index: Int
         var width: Int
-        /// Numbers stand to the right, with their heading.
+        /// Whether the column and its heading are right-aligned.
         let isNumber: Bool
-        /// What does not fit goes on in the next line.
-        var isBroken = false
+        /// Whether overflowing text continues on the next line.
+        var isWrapped = false
     }
 
     private static let textWidthMin = 8
-    private static let brokenWidthMin = 20
+    private static let wrappedWidthMin = 20
 
     private var columns: [Column] {
         (0..<(self.rows.map(\.count).max() ?? 0)).map { index in
@@ -148,25 +145,26 @@ public struct ReportTable: Sendable {
     }
 
     private func fit(_ columns: inout [Column], into width: Int) {
-        for concession in self.concessions {
+        for rule in self.shrinkRules {
             let excess = self.excess(columns, over: width)
             guard excess > 0 else { return }
-            switch concession {
+            switch rule {
             case .drop(let heading): columns.removeAll { self.heading(of: $0) == heading }
             case .shorten(let heading, let least):
-                for place in columns.indices
-                where self.heading(of: columns[place]) == heading && !columns[place].isNumber {
-                    let cut = columns[place].width - excess
-                    columns[place].width = min(columns[place].width, max(least, cut))
+                for position in columns.indices
+                where self.heading(of: columns[position]) == heading && !columns[position].isNumber {
+                    let cut = columns[position].width - excess
+                    columns[position].width = min(columns[position].width, max(least, cut))
                 }
             }
         }
-        // A text at the end goes on below; else the longest texts give way, then what comes last.
+        // Wrap a final text column; otherwise truncate the widest texts, then drop the last
+        // columns.
         if let last = columns.last, !last.isNumber {
             let room = last.width - self.excess(columns, over: width)
-            if room < last.width, room >= Self.brokenWidthMin {
+            if room < last.width, room >= Self.wrappedWidthMin {
                 columns[columns.count - 1].width = room
-                columns[columns.count - 1].isBroken = true
+                columns[columns.count - 1].isWrapped = true
             }
         }
         while self.excess(columns, over: width) > 0, !columns.isEmpty {
@@ -190,16 +188,16 @@ public struct ReportTable: Sendable {
     private func lines(of row: [TableCell], _ columns: [Column], _ style: TextStyle) -> String {
         var text = String(repeating: " ", count: self.indent)
         var start = self.indent
-        for (place, column) in columns.enumerated() where column.index < row.count {
+        for (position, column) in columns.enumerated() where column.index < row.count {
             let cell = row[column.index]
-            let isLast = place == columns.count - 1 || columns[place + 1].index >= row.count
-            if column.isBroken {
-                let parts = Self.broken(cell.text, at: column.width)
+            let isLast = position == columns.count - 1 || columns[position + 1].index >= row.count
+            if column.isWrapped {
+                let parts = Self.wrapped(cell.text, at: column.width)
                 let margin = "\n" + String(repeating: " ", count: start)
                 text += parts.map { cell.styled($0, style) }.joined(separator: margin)
                 continue
             }
-            let shown = CellText.fitted(cell.text, to: column.width)
+            let shown = CellText.truncated(cell.text, to: column.width)
             let room = column.width - CellText.columns(of: shown)
             let padding = String(repeating: " ", count: room)
             if column.isNumber {
@@ -214,8 +212,8 @@ public struct ReportTable: Sendable {
         return text + "\n"
     }
 
-    /// A text in lines, broken between words, or within one that is longer than a line.
-    static func broken(_ text: String, at width: Int) -> [String] {
+    /// Wraps text at word boundaries, splitting words that are longer than a line.
+    static func wrapped(_ text: String, at width: Int) -> [String] {
         var lines: [String] = []
         for word in text.split(separator: " ") {
             if let line = lines.last, line.count + 1 + word.count <= width {

@@ -2,7 +2,7 @@ import EventLoop
 import Glibc
 import Primitives
 
-/// Times of the wall clock for people, in their own time zone.
+/// Formats wall-clock times in the user's time zone.
 public enum TimeText {
     /// `12:03:04.857`, or with the date when that is not the day of `now`.
     ///
@@ -11,7 +11,7 @@ public enum TimeText {
     ///   - now: likewise.
     ///   - offset: of the time zone, in seconds; nil for that of this process.
     /// - Returns: the time, for a table of such.
-    public static func moment(
+    public static func localTime(
         _ nanoseconds: UInt64,
         now: UInt64 = TimeText.now,
         offset: Int? = nil
@@ -19,15 +19,15 @@ public enum TimeText {
         let parts = [nanoseconds, now].map { time in
             let shift = Int64(offset ?? self.offset(at: time)) * 1_000_000_000
             let local = WallTime(nanoseconds: UInt64(clamping: Int64(clamping: time) + shift))
-            return Timestamp.label(local).split(separator: "T").map(String.init)
+            return TimestampFormat.label(local).split(separator: "T").map(String.init)
         }
-        let (moment, today) = (parts[0], parts[1])
-        return moment[0] == today[0] ? moment[1] : moment.joined(separator: " ")
+        let (shown, today) = (parts[0], parts[1])
+        return shown[0] == today[0] ? shown[1] : shown.joined(separator: " ")
     }
 
     /// `2026-12-22-120304`, for names of files.
     public static func fileName(_ nanoseconds: UInt64) -> String {
-        let text = self.moment(nanoseconds, now: 0).prefix { $0 != "." }
+        let text = self.localTime(nanoseconds, now: 0).prefix { $0 != "." }
         return text.filter { $0 != ":" }.split(separator: " ").joined(separator: "-")
     }
 

@@ -17,7 +17,7 @@ public enum AgentAPI {
         "/keys",
         "Returns the agent's KMS keys."
     )
-    public static let noteStart = Route<Start, Acknowledgment>(
+    public static let recordStart = Route<Start, Acknowledgment>(
         .post,
         "/starts",
         "Records a start of another node of the region."

@@ -16,7 +16,7 @@ public struct AgentReport: Message, Equatable {
         }
     }
 
-    /// The digest of the nodes in the agent's topology, from ``shape(of:)``.
+    /// The digest of the nodes in the agent's topology, from ``topologyDigest(of:)``.
     public var shape = ""
     /// The digest of the agent's topology file.
     public var file = ""
@@ -71,13 +71,13 @@ public struct AgentReport: Message, Equatable {
     }
 
     /// Returns a digest of the name, nodes and replication factor, which all hosts must share.
-    public static func shape(of topology: Topology) -> String {
+    public static func topologyDigest(of topology: Topology) -> String {
         let words = [topology.name, "\(topology.replicationFactor)"] + topology.nodes.map(\.name)
         return TopologyFiles.digest(Array(words.joined(separator: " ").utf8))
     }
 
     /// The error of an agent whose topology has another digest.
-    public static let otherShape =
+    public static let topologyMismatch =
         "has a topology with a different name, nodes or replication factor"
     /// The prefix of the error that names the supervisor to which an agent is attached.
     public static let otherSupervisor = "obeys another supervisor: "

@@ -236,11 +236,11 @@ public enum FaultSpec: Equatable, Sendable {
     public var kind: Kind { self.parts.kind }
 
     /// The definition of the target `leader`, if the fault has one.
-    public var leader: Leader? { self.aim.leader }
+    public var leader: Leader? { self.targetSelection.leader }
     /// The words that select the fault's nodes.
-    public var targets: [String] { self.aim.targets }
+    public var targets: [String] { self.targetSelection.targets }
 
-    private var aim: (targets: [String], leader: Leader?) {
+    private var targetSelection: (targets: [String], leader: Leader?) {
         switch self {
         case .kill(let options), .restart(let options): ([options.target], options.leader)
         case .freeze(let options): ([options.target], options.leader)

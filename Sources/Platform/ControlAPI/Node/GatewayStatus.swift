@@ -22,7 +22,7 @@ extension GatewayAPI {
         "/_atoll/reload",
         "Rereads the regions and their nodes."
     )
-    public static let remark = Route<Remark, Acknowledgment>(
+    public static let logEvent = Route<Remark, Acknowledgment>(
         .post,
         "/_atoll/remark",
         "Adds a line of text to the recorded history."

@@ -7,12 +7,12 @@ extension NodeAPI {
         "/_atoll/partitions",
         "Reports key ranges and their load."
     )
-    public static let survey = Route<SurveyRequest, Acknowledgment>(
+    public static let findSplitPoint = Route<SurveyRequest, Acknowledgment>(
         .post,
         "/_atoll/survey",
         "Starts a search for a split point."
     )
-    public static let reshape = Route<ReshapeRequest, Acknowledgment>(
+    public static let repartition = Route<ReshapeRequest, Acknowledgment>(
         .post,
         "/_atoll/reshape",
         "Proposes a split or a merge."

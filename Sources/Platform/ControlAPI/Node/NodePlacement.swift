@@ -17,7 +17,7 @@ extension NodeAPI {
         "/_atoll/reload",
         "Rereads the membership and the topology."
     )
-    public static let relief = Route<DrainRequest, Relief>(
+    public static let drain = Route<DrainRequest, Relief>(
         .post,
         "/_atoll/relief",
         "Moves leadership off a node for a time."

@@ -17,7 +17,7 @@ extension NodeAPI {
         "/_atoll/keys",
         "Rereads the KMS keys."
     )
-    public static let finals = Route<NoParameters, Acknowledgment>(
+    public static let logFinalStates = Route<NoParameters, Acknowledgment>(
         .post,
         "/_atoll/finals",
         "Appends final states to the apply log."

@@ -59,7 +59,7 @@ public struct RuleHits: Message {
     public init() {}
 }
 
-/// What one request fault has done.
+/// The counters and latest hits of one request fault.
 public struct RuleStatus: Message {
     public var id = ""
     /// The selected requests to which the effect can apply.
@@ -79,7 +79,7 @@ public struct RuleStatus: Message {
         public var operation = ""
         public var table: String?
         public var key: String?
-        /// What the fault did, such as `applied; returned 500`.
+        /// The fault's effect, such as `applied; returned 500`.
         public var outcome = ""
         public init() {}
     }

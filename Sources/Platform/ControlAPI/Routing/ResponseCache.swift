@@ -9,10 +9,10 @@ public struct ResponseCache<Request: Message, Response: Codable & Sendable> {
 
     /// Returns what ``Route/response(_:)`` would, for a result from `port`.
     public mutating func response(_ result: HTTPResult, port: UInt16) -> Response? {
-        guard case .success(let answer) = result, answer.status == 200 else { return nil }
-        if let known = self.latest[port], known.body == answer.body { return known.response }
+        guard case .success(let reply) = result, reply.status == 200 else { return nil }
+        if let known = self.latest[port], known.body == reply.body { return known.response }
         let response = self.route.response(result)
-        self.latest[port] = (answer.body, response)
+        self.latest[port] = (reply.body, response)
         return response
     }
 }

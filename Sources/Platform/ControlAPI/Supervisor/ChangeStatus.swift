@@ -41,7 +41,7 @@ public struct ChangeSpec: Message {
     public init() {}
 }
 
-/// What a change would do, which is also the details of the error if it has refusals.
+/// The planned effects of a change, which are also the error's details if it is rejected.
 public struct ChangePlan: Message {
     public struct Difference: Message {
         public var what = ""

@@ -34,7 +34,7 @@ public struct RebuildProgress: Message, Equatable {
     public var bytesWhole: UInt64 = 0
     public init() {}
 
-    public var isWhole: Bool { self.placed > 0 && self.whole >= self.placed }
+    public var isInSync: Bool { self.placed > 0 && self.whole >= self.placed }
     public var text: String { "\(self.whole) of \(self.placed) replicas in sync" }
 }
 

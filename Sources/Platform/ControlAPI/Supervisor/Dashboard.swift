@@ -1,7 +1,7 @@
 import HTTP
 
 extension SupervisorAPI {
-    public static let filmSize = Route<NoParameters, FilmSize>(
+    public static let timelineSize = Route<NoParameters, FilmSize>(
         .get,
         "/v1/film/size",
         "Reports the memory that the timeline, conflicts and metrics take."

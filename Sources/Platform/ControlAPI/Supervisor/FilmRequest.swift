@@ -2,7 +2,7 @@ import HTTP
 public import JSON
 
 extension SupervisorAPI {
-    public static let film = Route<FilmRequest, JSONValue>(
+    public static let timeline = Route<FilmRequest, JSONValue>(
         .get,
         "/v1/film",
         "Returns the dashboard's recording of the last seconds."

@@ -41,7 +41,7 @@ extension SupervisorAPI {
             /// The initial number of partitions.
             public var bornWith = 0
             public var partitions: [Partition] = []
-            public var underWay: [UnderWay] = []
+            public var underWay: [InFlightRepartition] = []
             public var retired: [Retired] = []
             public var history: [NodeAPI.Succession] = []
             public init() {}
@@ -80,7 +80,7 @@ extension SupervisorAPI {
             public init() {}
         }
 
-        public typealias UnderWay = Extended<NodeAPI.Succession, Progress>
+        public typealias InFlightRepartition = Extended<NodeAPI.Succession, Progress>
         public typealias Retired = Extended<NodeAPI.Partitions.Retired, Leader>
 
         public struct Progress: Message {

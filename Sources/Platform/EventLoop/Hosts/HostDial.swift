@@ -1,6 +1,6 @@
 import CUV
 
-/// One attempt to reach a port of a ``HostBook``: name, connection, handshake.
+/// One attempt to resolve, connect to and authenticate a port of a ``HostDirectory``.
 final class HostDial {
     private let connection: TCPConnection
     private let host: String
@@ -20,42 +20,42 @@ final class HostDial {
         self.done = done
     }
 
-    func start(by book: HostBook) {
+    func start(by directory: HostDirectory) {
         let state = self.connection.state
-        self.timer = LoopTimer.start(state, after: HostBook.patience, every: nil) {
+        self.timer = LoopTimer.start(state, after: HostDirectory.timeout, every: nil) {
             self.fail(UV_ETIMEDOUT.rawValue)
         }
-        book.names.resolve(self.host, on: state) { answer in
-            switch answer {
+        directory.names.resolve(self.host, on: state) { response in
+            switch response {
             case .success(let address):
                 ConnectRequest(self.connection, address, self.port, wantsOwnUser: false) {
-                    self.connected($0, book)
+                    self.connected($0, directory)
                 }.submit()
             case .failure(let error):
-                // Told from the loop, so that callers see one order of events.
-                _ = LoopTimer.start(state, after: 0, every: nil) { self.end(.failure(error)) }
+                // Report asynchronously, so that callers always see the same order of events.
+                _ = LoopTimer.start(state, after: 0, every: nil) { self.finish(.failure(error)) }
             }
         }
     }
 
-    private func connected(_ result: Result<TCPConnection, LoopError>, _ book: HostBook) {
+    private func connected(_ result: Result<TCPConnection, LoopError>, _ directory: HostDirectory) {
         if case .failure(let error) = result { return self.fail(error.code) }
         self.connection.onClose = { reason in
-            guard let reason, reason.isOfOtherKey else { return self.fail(UV_ECONNRESET.rawValue) }
+            guard let reason, reason.isKeyMismatch else { return self.fail(UV_ECONNRESET.rawValue) }
             let text = "\(self.host):\(self.port) does not have the same key"
-            self.end(.failure(LoopError(code: reason.code, description: text)))
+            self.finish(.failure(LoopError(code: reason.code, description: text)))
         }
-        self.connection.shakeHands(book.cipher(true)) {
+        self.connection.startHandshake(directory.cipher(true)) {
             self.connection.onClose = nil
-            self.end(.success(self.connection))
+            self.finish(.success(self.connection))
         }
     }
 
     private func fail(_ code: Int32) {
-        self.end(.failure(LoopError(code, while: "connect to \(self.host):\(self.port)")))
+        self.finish(.failure(LoopError(code, while: "connect to \(self.host):\(self.port)")))
     }
 
-    private func end(_ result: Result<TCPConnection, LoopError>) {
+    private func finish(_ result: Result<TCPConnection, LoopError>) {
         guard let done = self.done.take() else { return }
         self.timer?.cancel()
         if case .failure = result { self.connection.abort() }
@@ -63,21 +63,22 @@ final class HostDial {
     }
 }
 
-/// The connections that have come to a port of a ``HostBook``, and proved nothing yet.
-final class Strangers {
-    /// Beyond these the oldest gives way: all other nodes of the largest cluster fit.
+/// The inbound connections on a ``HostDirectory`` port that have not authenticated yet.
+final class PendingHandshakes {
+    /// The limit at which the oldest connection is dropped; it fits all peers of the largest
+    /// cluster.
     private static let countMax = 512
 
-    private let book: HostBook
+    private let directory: HostDirectory
     private var waiting: [TCPConnection] = []
 
-    init(_ book: HostBook) { self.book = book }
+    init(_ directory: HostDirectory) { self.directory = directory }
 
     /// Calls `admitted` if the connection's handshake succeeds in time.
-    func examine(_ connection: TCPConnection, admitted: @escaping () -> Void) {
+    func authenticate(_ connection: TCPConnection, admitted: @escaping () -> Void) {
         if self.waiting.count >= Self.countMax { self.waiting.removeFirst().abort() }
         self.waiting.append(connection)
-        let timer = LoopTimer.start(connection.state, after: HostBook.patience, every: nil) {
+        let timer = LoopTimer.start(connection.state, after: HostDirectory.timeout, every: nil) {
             connection.abort()
         }
         let forget = {
@@ -85,7 +86,7 @@ final class Strangers {
             self.waiting.removeAll { $0 === connection }
         }
         connection.onClose = { _ in forget() }
-        connection.shakeHands(self.book.cipher(false)) {
+        connection.startHandshake(self.directory.cipher(false)) {
             connection.onClose = nil
             forget()
             admitted()

@@ -1,28 +1,28 @@
 import CUV
 import Glibc
 
-/// What a connection between two hosts has beyond one within a machine.
+/// Encryption and failure detection for connections between hosts.
 extension TCPConnection {
-    /// Seconds without an acknowledgement after which the kernel ends a connection.
+    /// The seconds without an acknowledgement after which the kernel closes a connection.
     ///
-    /// By itself it would try for a quarter of an hour, ever more seldom, and a network that is
-    /// whole again would stay unused for minutes.
-    private static let silenceMax: Int32 = 5
+    /// By default it retries for 15 minutes with backoff, leaving a healed network unused for
+    /// minutes.
+    private static let ackTimeoutSeconds: Int32 = 5
 
     /// Encrypts all from now on; `established` is called before the first input is delivered.
-    func shakeHands(_ cipher: (any StreamCipher)?, established: @escaping () -> Void) {
+    func startHandshake(_ cipher: (any StreamCipher)?, established: @escaping () -> Void) {
         guard let cipher else { return self.abort() }
         self.cipher = cipher
         self.onEstablished = established
-        self.set(SOL_SOCKET, SO_KEEPALIVE, 1)
-        self.set(Int32(IPPROTO_TCP), TCP_KEEPIDLE, Self.silenceMax - 2)
-        self.set(Int32(IPPROTO_TCP), TCP_KEEPINTVL, 1)
-        self.set(Int32(IPPROTO_TCP), TCP_USER_TIMEOUT, Self.silenceMax * 1_000)
+        self.setSocketOption(level: SOL_SOCKET, option: SO_KEEPALIVE, value: 1)
+        self.setSocketOption(level: Int32(IPPROTO_TCP), option: TCP_KEEPIDLE, value: Self.ackTimeoutSeconds - 2)
+        self.setSocketOption(level: Int32(IPPROTO_TCP), option: TCP_KEEPINTVL, value: 1)
+        self.setSocketOption(level: Int32(IPPROTO_TCP), option: TCP_USER_TIMEOUT, value: Self.ackTimeoutSeconds * 1_000)
         self.flush()
     }
 
     func received(_ bytes: UnsafeRawBufferPointer, by cipher: any StreamCipher) {
-        // In one piece, as it would have come without a cipher: its reader may pause.
+        // Deliver in one callback, as without a cipher, because the reader may pause.
         var plain: [UInt8] = []
         let goesOn = cipher.decrypt(bytes) { plain.append(contentsOf: $0) }
         if cipher.hasOutput { self.flush() }
@@ -35,22 +35,22 @@ extension TCPConnection {
         plain.withUnsafeBytes { self.onRead?($0) }
     }
 
-    /// The shortest round trip of the last minutes in nanoseconds, by the kernel's word.
+    /// The kernel's minimum round-trip time of the last minutes, in nanoseconds.
     ///
-    /// Nothing that a process holds back is in it. Nil within a machine, and where it is not told.
-    public var distance: UInt64? {
+    /// It excludes delays that a process adds. It is nil for local connections or if unavailable.
+    public var minRoundTrip: UInt64? {
         guard self.cipher != nil, let descriptor = self.descriptor else { return nil }
         // `tcpi_min_rtt`, in microseconds: the C library's `tcp_info` ends before it.
-        let place = 37
-        var words = [UInt32](repeating: .max, count: place + 1)
+        let index = 37
+        var words = [UInt32](repeating: .max, count: index + 1)
         var size = socklen_t(4 * words.count)
         guard getsockopt(descriptor, Int32(IPPROTO_TCP), TCP_INFO, &words, &size) == 0,
-            words[place] != .max
+            words[index] != .max
         else { return nil }
-        return UInt64(words[place]) * 1_000
+        return UInt64(words[index]) * 1_000
     }
 
-    private func set(_ level: Int32, _ option: Int32, _ value: Int32) {
+    private func setSocketOption(level: Int32, option: Int32, value: Int32) {
         var value = value
         if let descriptor = self.descriptor { setsockopt(descriptor, level, option, &value, 4) }
     }

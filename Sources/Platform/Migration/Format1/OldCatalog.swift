@@ -55,7 +55,7 @@ struct OldCatalog {
     }
 
     private mutating func apply(_ reader: inout ByteReader, at index: UInt64) throws {
-        switch try reader.choice() as Command {
+        switch try reader.enumCase() as Command {
         case .createTable:
             var table = try OldTable(from: &reader, in: self.region)
             guard !self.tables.contains(where: { $0.record.name == table.record.name }) else {
@@ -74,7 +74,7 @@ struct OldCatalog {
                 guard self.tables[slot].adopt(membership) else { return }
             }
             if let settings { self.tables[slot].record.settings = settings }
-            if try reader.bool() { self.tables[slot].record.status = try reader.choice() }
+            if try reader.bool() { self.tables[slot].record.status = try reader.enumCase() }
         case .changeTable:
             guard let slot = self.slot(of: try reader.varint()) else { return }
             for _ in 0..<(try reader.count()) {

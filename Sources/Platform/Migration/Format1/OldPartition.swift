@@ -87,7 +87,7 @@ struct OldPartition {
     }
 
     private mutating func replay(_ reader: inout ByteReader, isApplied: Bool) throws {
-        let command: Command = try reader.choice()
+        let command: Command = try reader.enumCase()
         switch command {
         case .write, .indexedWrite:
             let isRemoval = try reader.bool()
@@ -138,9 +138,9 @@ extension ByteReader {
         var conflict = try ConflictRecord(
             table: self.string(),
             key: self.block(),
-            winner: Stamp(from: &self),
-            loser: Stamp(from: &self),
-            relation: self.choice(),
+            winner: HybridTimestamp(from: &self),
+            loser: HybridTimestamp(from: &self),
+            relation: self.enumCase(),
             decidedBy: RegionID(self.u8()),
             decidedAt: Instant(nanoseconds: self.u64()),
             decidedAtWall: self.time(),

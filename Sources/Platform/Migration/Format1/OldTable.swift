@@ -16,7 +16,7 @@ struct OldTable {
         init(from reader: inout ByteReader) throws {
             self.version = try (reader.varint(), reader.u8())
             self.replicas = try reader.oldList { reader in
-                let replica = try (RegionID(reader.u8()), reader.choice() as ReplicaStatus)
+                let replica = try (RegionID(reader.u8()), reader.enumCase() as ReplicaStatus)
                 _ = try reader.u8()  // The source of its backfill.
                 return replica
             }
@@ -50,7 +50,7 @@ struct OldTable {
             partitionCount: 0,
             settings: TableSettings(decoding: &reader),
             createdAt: reader.time(),
-            status: reader.choice()
+            status: reader.enumCase()
         )
         self.membership = try reader.oldOptional(Membership.init)
         for _ in 0..<(try reader.u8()) {
@@ -74,7 +74,7 @@ struct OldTable {
 
     /// Reads one change from a catalog command and applies it.
     mutating func applyChange(from reader: inout ByteReader) throws {
-        try self.apply(reader.choice(), &reader)
+        try self.apply(reader.enumCase(), &reader)
     }
 
     private mutating func apply(_ change: Change, _ reader: inout ByteReader) throws {
@@ -82,12 +82,12 @@ struct OldTable {
         switch change {
         case .settings: self.record.settings = try TableSettings(decoding: &reader)
         case .membership: self.adopt(try Membership(from: &reader))
-        case .status: self.record.status = try reader.choice()
+        case .status: self.record.status = try reader.enumCase()
         case .addIndex:
             let index = try reader.oldIndex()
             if options.global(named: index.name) == nil { options.globals.append(index) }
         case .indexStatus:
-            let (name, status) = try (reader.string(), reader.choice() as IndexStatus)
+            let (name, status) = try (reader.string(), reader.enumCase() as IndexStatus)
             guard let slot = options.globals.firstIndex(where: { $0.name == name }) else { break }
             options.globals[slot].status = status
         case .indexThroughput:
@@ -102,7 +102,7 @@ struct OldTable {
             options.globals.removeAll { $0.name == name }
         case .timeToLive:
             options.timeToLive = try reader.oldOptional {
-                try TimeToLive(attribute: $0.block(), status: $0.choice())
+                try TimeToLive(attribute: $0.block(), status: $0.enumCase())
             }
         case .onDemand: options.onDemand = try reader.oldOnDemand()
         case .warm: options.warm = try reader.oldWarm()
@@ -145,7 +145,7 @@ extension ByteReader {
     fileprivate mutating func oldIndex() throws -> IndexRecord {
         _ = try self.varint()
         var index = IndexRecord(definition: try IndexDefinition(from: &self))
-        (index.status, _) = try (self.choice(), self.bool())
+        (index.status, _) = try (self.enumCase(), self.bool())
         index.throughput = try self.oldThroughput()
         (index.onDemand, index.warm) = try (self.oldOnDemand(), self.oldWarm())
         return index

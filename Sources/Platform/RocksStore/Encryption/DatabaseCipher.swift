@@ -2,7 +2,7 @@ import CRocksCipher
 import Ciphers
 import PartitionStore
 
-/// Has RocksDB encrypt each of its files, keys of items and all.
+/// Makes RocksDB encrypt all its files, including item keys.
 final class DatabaseCipher {
     private final class OpenFile {
         let cipher: FileCipher
@@ -12,7 +12,7 @@ final class DatabaseCipher {
     private let keys: Keychain
     private let environment: UnsafeMutableRawPointer?
 
-    /// It must outlive the options, and all that is opened with them.
+    /// Installs the cipher, which must outlive the options and every database opened with them.
     init(_ keys: Keychain, for options: OpaquePointer) {
         var calls = atoll_cipher()
         calls.keys = Unmanaged.passUnretained(keys).toOpaque()
@@ -41,8 +41,9 @@ final class DatabaseCipher {
 
     deinit { atoll_end_encryption(self.environment) }
 
-    /// Refuses a database that these keys, or none, do not open: RocksDB would call it damaged,
-    /// and its owner be told to wipe it.
+    /// Rejects a database whose encryption does not match `keys`.
+    ///
+    /// RocksDB would report it as corrupt, and the user would wrongly be advised to wipe it.
     static func check(_ directory: String, _ keys: Keychain?) throws(StoreError) {
         let current = FileCipher.header(at: directory + "/CURRENT")
         guard let keys else {
@@ -56,7 +57,7 @@ final class DatabaseCipher {
         }
         for name in try DataDirectory.entries(directory) where !name.hasPrefix("LO") {
             let header = FileCipher.header(at: "\(directory)/\(name)")
-            // RocksDB asserts that it is not.
+            // RocksDB would fail an assertion on a truncated header.
             guard header.isEmpty || header.count == FileCipher.headerBytes else {
                 throw .corrupt("\(directory)/\(name) is truncated")
             }

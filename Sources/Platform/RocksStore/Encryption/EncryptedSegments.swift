@@ -2,14 +2,14 @@ public import Ciphers
 public import Journaling
 public import PartitionStore
 
-/// The segments of a journal, each encrypted under a key of its own behind a page with its header.
+/// Encrypts each journal segment with its own key, described by a header in the file's first page.
 public final class EncryptedSegments: SegmentFiles {
     private let files: any SegmentFiles
     private let keys: Keychain
     private let isSynced: Bool
     private var ciphers: [UInt64: FileCipher] = [:]
 
-    /// A whole page, so that those of the journal stay those of the file.
+    /// The header takes a full page, to keep the journal's writes page-aligned.
     private static let start = 4_096
 
     public init(_ files: any SegmentFiles, _ keys: Keychain, isSynced: Bool) {
@@ -27,7 +27,7 @@ public final class EncryptedSegments: SegmentFiles {
         let cipher = FileCipher(self.keys)
         try self.files.create(number, bytes: Self.start + bytes)
         try self.files.write(cipher.header, to: number, at: 0)
-        // Or a power cut could leave blocks without a header, which is damage.
+        // Sync the header first, or a power failure could leave blocks that cannot be decrypted.
         if self.isSynced { try self.files.sync(number) }
         self.ciphers[number] = cipher
     }
@@ -35,7 +35,7 @@ public final class EncryptedSegments: SegmentFiles {
     public func write(_ number: UInt64, at offset: Int, _ bytes: UnsafeRawBufferPointer)
         throws(StoreError)
     {
-        guard let cipher = try self.cipher(number) else { throw Self.damage(number) }
+        guard let cipher = try self.cipher(number) else { throw Self.corruptionError(segment: number) }
         let hidden = cipher.applied(to: Array(bytes), at: offset)
         try self.files.write(hidden, to: number, at: Self.start + offset)
     }
@@ -50,7 +50,7 @@ public final class EncryptedSegments: SegmentFiles {
         self.files.remove(number)
     }
 
-    /// Nil for a segment that was made, and never written to.
+    /// Returns a segment's cipher, or nil if the segment was created but never written.
     private func cipher(_ number: UInt64) throws(StoreError) -> FileCipher? {
         if let cipher = self.ciphers[number] { return cipher }
         let header = try self.files.read(number, at: 0, count: FileCipher.headerBytes)
@@ -59,8 +59,8 @@ public final class EncryptedSegments: SegmentFiles {
         } catch {
             throw .io("segment \(number) of the log is \(error.message)")
         }
-        // Taken for empty it would be dropped, with all that was promised in it.
-        if self.ciphers[number] == nil, try !self.isBlank(number) { throw Self.damage(number) }
+        // Treating a headerless segment as empty would drop its acknowledged writes.
+        if self.ciphers[number] == nil, try !self.isBlank(number) { throw Self.corruptionError(segment: number) }
         return self.ciphers[number]
     }
 
@@ -73,7 +73,7 @@ public final class EncryptedSegments: SegmentFiles {
         }
     }
 
-    private static func damage(_ number: UInt64) -> StoreError {
-        .corrupt("segment \(number) of the log does not name its key; \(refillAdvice)")
+    private static func corruptionError(segment number: UInt64) -> StoreError {
+        .corrupt("segment \(number) of the log does not name its key; \(rebuildAdvice)")
     }
 }

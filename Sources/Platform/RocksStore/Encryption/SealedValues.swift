@@ -3,13 +3,14 @@ import Ciphers
 import Journaling
 import PartitionStore
 
-/// The values of an encrypted database, each sealed under the key of its partition.
+/// Encrypts and authenticates each value with its partition's key.
 ///
-/// A file of RocksDB holds many tables, so its key cannot be a table's; and it proves nothing.
+/// File encryption alone is not enough: one RocksDB file mixes many tables, and its cipher does not
+/// detect tampering.
 struct SealedValues {
     private let cipher: ValueCipher
 
-    /// Nil of a database without keys, and of one that was made before values were sealed.
+    /// Loads the cipher, or returns nil if there are no keys or the database has no value salt.
     init?(of database: OpaquePointer, _ keys: Keychain?) throws(StoreError) {
         guard let keys else { return nil }
         let options = rocksdb_readoptions_create()
@@ -18,8 +19,8 @@ struct SealedValues {
         self.cipher = ValueCipher(keys, salt: salt)
     }
 
-    /// For a database that is being made.
-    init(beginning database: Database, _ keys: Keychain) throws(StoreError) {
+    /// Creates the cipher of a new database and stores its salt.
+    init(beginning database: RocksDatabase, _ keys: Keychain) throws(StoreError) {
         self.cipher = ValueCipher(keys)
         let batch = try RocksBatch()
         batch.put(.salt, self.cipher.salt)
@@ -49,10 +50,10 @@ struct SealedValues {
         } catch {
             throw .io("a record of partition \(partition) is \(error.message)")
         }
-        throw .corrupt("a record of partition \(partition) was tampered with; \(refillAdvice)")
+        throw .corrupt("a record of partition \(partition) was tampered with; \(rebuildAdvice)")
     }
 
-    /// Behind its space, every key begins with the number of its partition.
+    /// Returns the partition number, which follows the space byte in every key.
     private static func partition(_ key: UnsafeRawBufferPointer) -> UInt64 {
         key.dropFirst().prefix(8).reduce(0) { $0 << 8 | UInt64($1) }
     }

@@ -1,12 +1,12 @@
 /// Which tables the regions of a cluster hold.
-public struct Holdings: Equatable, Sendable {
-    /// By region, each table with the regions that it is in.
+public struct RegionTableInventory: Equatable, Sendable {
+    /// Each region's tables, with the regions of each table.
     ///
-    /// Of a region that is missing here nobody can say.
+    /// The tables of a region that is absent here are unknown.
     public var tables: [String: [String: [String]]]
 
     /// A table whose regions cannot change; its witness is among them.
-    public struct Strong: Equatable, Sendable {
+    public struct MRSCTable: Equatable, Sendable {
         public var name: String
         public var regions: [String]
 
@@ -16,9 +16,9 @@ public struct Holdings: Equatable, Sendable {
         }
     }
 
-    public var strong: [Strong]
+    public var strong: [MRSCTable]
 
-    public init(_ tables: [String: [String: [String]]], strong: [Strong] = []) {
+    public init(_ tables: [String: [String: [String]]], strong: [MRSCTable] = []) {
         self.tables = tables
         self.strong = strong
     }
@@ -31,131 +31,128 @@ public struct Holdings: Equatable, Sendable {
     }
 }
 
-/// The plan that makes a cluster what a topology file says.
+/// Plans that bring a cluster in line with a topology file.
 extension TopologyPlan {
-    /// Which regions get the nodes that a file says.
+    /// The regions whose nodes are adjusted to match the file.
     public enum NodeScope: Sendable {
         case all
-        /// Those of which it says something else than the last one: what was done by hand stays.
+        /// Only regions whose nodes changed in the file, which preserves manual changes elsewhere.
         case edited
         case none
     }
 
-    /// - Parameters:
-    ///   - wish: as it was read from the file.
-    ///   - charter: who is in the cluster.
-    ///   - running: the file that it runs by; nil when it is stopped, and takes any settings.
-    ///   - holdings: what its regions have.
-    ///   - scope: where nodes come and go.
-    ///   - givesReplicas: whether a new region gets a replica of each table that all others have.
+    /// Plans the change from the current membership to the desired topology.
+    ///
+    /// `running` is the topology in use, or nil for a stopped cluster, which accepts any settings.
+    /// `givesReplicas` gives a new region a replica of each table that all other regions have.
     public init(
-        _ wish: Topology,
-        _ charter: Charter,
+        _ desired: Topology,
+        _ membership: ClusterMembership,
         running: Topology?,
-        _ holdings: Holdings,
+        _ inventory: RegionTableInventory,
         nodes scope: NodeScope = .all,
         givesReplicas: Bool = true
     ) {
-        self.init(charter)
-        if wish.replicationFactor != charter.replicationFactor {
-            let (now, wished) = ("\(charter.replicationFactor)", "\(wish.replicationFactor)")
+        self.init(membership)
+        if desired.replicationFactor != membership.replicationFactor {
+            let (now, desiredText) = ("\(membership.replicationFactor)", "\(desired.replicationFactor)")
             self.differences.append(
-                Difference(subject: "replication-factor", now: now, wished: wished)
+                Difference(subject: "replication-factor", current: now, desired: desiredText)
             )
-            self.refuse(
-                "replication-factor cannot change from \(now) to \(wished): existing partitions "
+            self.reject(
+                "replication-factor cannot change from \(now) to \(desiredText): existing partitions "
                     + "depend on it",
-                wayOut: "Restore the old value; or start a second cluster: atoll up FILE --cluster "
+                hint: "Restore the old value; or start a second cluster: atoll up FILE --cluster "
                     + "NAME; or delete the data: atoll up FILE --fresh"
             )
         }
-        let present = charter.regions.filter { !$0.isGone }.map(\.name)
-        let staying = present.filter { wish.region(named: $0) != nil }
+        let present = membership.regions.filter { !$0.isGone }.map(\.name)
+        let staying = present.filter { desired.region(named: $0) != nil }
         for region in present {
             guard staying.contains(region) else {
-                self.takeAway(region, staying: staying, holdings)
+                self.removeRegion(region, staying: staying, inventory: inventory)
                 continue
             }
-            self.keep(region)
-            if scope == .all || scope == .edited && charter.isEdited(region, in: wish) {
-                self.match(nodesOf: region, to: wish)
+            self.cancelRemoval(of: region)
+            if scope == .all || scope == .edited && membership.isEdited(region, in: desired) {
+                self.match(nodesOf: region, to: desired)
             }
         }
-        self.addRegions(of: wish, tables: givesReplicas ? holdings.shared(by: staying) : [])
+        self.addRegions(of: desired, tables: givesReplicas ? inventory.shared(by: staying) : [])
         self.checkLimits()
-        if let running, self.charter.isWithinLimits { self.compare(running, with: wish) }
+        if let running, self.membership.isWithinLimits { self.compare(running, with: desired) }
     }
 
-    private mutating func takeAway(_ region: String, staying: [String], _ holdings: Holdings) {
-        guard let rank = self.charter.rank(of: region),
-            self.charter.regions[rank].standing != .leaving
+    private mutating func removeRegion(_ region: String, staying: [String], inventory: RegionTableInventory) {
+        guard let rank = self.membership.rank(of: region),
+            self.membership.regions[rank].state != .leaving
         else { return }
-        let tables = holdings.tables[region] ?? [:]
+        let tables = inventory.tables[region] ?? [:]
         let replicas = tables.keys.sorted()
         self.differences.append(
             Difference(
                 subject: "region \(region)",
-                now: Self.text(zones: self.charter.zonesOfNodes(in: region)),
-                wished: "–",
+                current: Self.text(zones: self.membership.zonesOfNodes(in: region)),
+                desired: "–",
                 steps: replicas.isEmpty ? "leaves" : "leaves; \(Self.list(replicas)) deleted there"
             )
         )
-        // A new one serves as soon as most of its nodes do, and may have tables like any other.
-        if !self.charter.isSettled(region), holdings.tables[region] != nil, tables.isEmpty {
-            return self.charter.retire(region)
+        // A new region serves once most of its nodes do, so it may already have tables.
+        if !self.membership.isEstablished(region), inventory.tables[region] != nil, tables.isEmpty {
+            return self.membership.retire(region)
         }
-        self.charter.regions[rank].standing = .leaving
-        self.charter.regions[rank].awaitedTables = []
-        guard holdings.tables[region] != nil else {
-            return self.refuse(
+        self.membership.regions[rank].state = .leaving
+        self.membership.regions[rank].awaitedTables = []
+        guard inventory.tables[region] != nil else {
+            return self.reject(
                 "cannot list the tables of \(region), so removing it could lose data",
-                wayOut:
+                hint:
                     "Recover it first: atoll heal --all; or discard its data: atoll down; atoll "
                     + "up FILE --fresh-region \(region)"
             )
         }
-        let strong = Set(holdings.strong.filter { $0.regions.contains(region) }.map(\.name))
+        let strong = Set(inventory.strong.filter { $0.regions.contains(region) }.map(\.name))
         guard strong.isEmpty else {
-            return self.refuse(
+            return self.reject(
                 "\(region) is one of the three regions of MRSC \(Self.list(strong.sorted()))",
-                wayOut: "Keep \(region) in the file until a single UpdateTable call in a remaining "
+                hint: "Keep \(region) in the file until a single UpdateTable call in a remaining "
                     + "region has removed the other two regions."
             )
         }
         let lost = replicas.filter { !(tables[$0] ?? []).contains(where: staying.contains) }
         guard !lost.isEmpty else { return }
-        self.refuse(
+        self.reject(
             "\(region) has \(Self.list(lost)), and no remaining region has a replica",
-            wayOut: "Keep \(region) in the file until you add a replica elsewhere (UpdateTable) or "
+            hint: "Keep \(region) in the file until you add a replica elsewhere (UpdateTable) or "
                 + "delete the tables."
         )
     }
 
-    private mutating func keep(_ region: String) {
-        guard let rank = self.charter.rank(of: region),
-            self.charter.regions[rank].standing == .leaving
+    private mutating func cancelRemoval(of region: String) {
+        guard let rank = self.membership.rank(of: region),
+            self.membership.regions[rank].state == .leaving
         else { return }
-        self.charter.regions[rank].standing = .settled
+        self.membership.regions[rank].state = .established
         self.differences.append(
             Difference(
                 subject: "region \(region)",
-                now: "leaving",
-                wished: Self.text(zones: self.charter.zonesOfNodes(in: region)),
+                current: "leaving",
+                desired: Self.text(zones: self.membership.zonesOfNodes(in: region)),
                 steps: "stays; replicas already deleted there are not restored"
             )
         )
     }
 
-    private mutating func addRegions(of wish: Topology, tables: [String]) {
-        let new = wish.regions.filter { self.charter.rank(of: $0.name) == nil }
-        self.charter.found(new, of: wish)
-        for (region, rank) in zip(new, self.charter.regions.indices.suffix(new.count)) {
-            self.charter.regions[rank].awaitedTables = tables
+    private mutating func addRegions(of desired: Topology, tables: [String]) {
+        let new = desired.regions.filter { self.membership.rank(of: $0.name) == nil }
+        self.membership.addRegions(new, of: desired)
+        for (region, rank) in zip(new, self.membership.regions.indices.suffix(new.count)) {
+            self.membership.regions[rank].awaitedTables = tables
             self.differences.append(
                 Difference(
                     subject: "region \(region.name)",
-                    now: "–",
-                    wished: Self.text(zones: wish.zonesOfNodes(in: region.name)),
+                    current: "–",
+                    desired: Self.text(zones: desired.zonesOfNodes(in: region.name)),
                     steps: tables.isEmpty
                         ? "joins without tables" : "joins; gets \(Self.list(tables))"
                 )

@@ -1,34 +1,34 @@
 import Placement
 import Primitives
 
-/// Plans for nodes that come and go.
+/// Plans that add and remove nodes.
 extension TopologyPlan {
-    /// More nodes for a region; without a zone each goes to the one that has fewest.
+    /// Plans to add nodes to a region, by default each to the zone with the fewest.
     ///
-    /// `cluster` is in the numbers of the charter, as in all plans of nodes.
+    /// As in all node plans, `cluster` must use the membership's ids.
     public init(
         adding count: Int,
         to name: String,
         zone: String?,
         _ cluster: Topology,
-        _ charter: Charter
+        _ membership: ClusterMembership
     ) {
-        self.init(charter)
+        self.init(membership)
         guard let region = cluster.region(named: name) else {
-            self.refuseUnknown("region", name, among: cluster.presentRegions.map(\.name))
+            self.rejectUnknown("region", name, among: cluster.presentRegions.map(\.name))
             return
         }
         guard (1...TopologyLimits.nodesPerRegionMax).contains(count) else {
-            self.refuse(
+            self.reject(
                 "\(count) nodes cannot be added",
-                wayOut: "Use a count from 1 to \(TopologyLimits.nodesPerRegionMax)."
+                hint: "Use a count from 1 to \(TopologyLimits.nodesPerRegionMax)."
             )
             return
         }
-        if let zone, !NameRule.isZone(zone) {
-            self.refuse(
+        if let zone, !NameRule.isValidZone(zone) {
+            self.reject(
                 "\"\(zone)\" is not a valid zone name",
-                wayOut:
+                hint:
                     "Use at most \(TopologyLimits.zoneNameBytesMax) lower-case letters; \(name) "
                     + "has \(region.zones.joined(separator: ", "))."
             )
@@ -36,73 +36,73 @@ extension TopologyPlan {
         }
         let possible = (region.zones + region.possibleZones).distinct
         for _ in 0..<count {
-            let taken = self.charter.zonesOfNodes(in: name)
+            let taken = self.membership.zonesOfNodes(in: name)
             let emptiest = possible.min { one, other in
                 taken.count { $0 == one } < taken.count { $0 == other }
             }
-            self.charter.join(name, zone: zone ?? emptiest!)
+            self.membership.addNode(name, zone: zone ?? emptiest!)
         }
-        self.finish(nodesOf: name, from: charter)
+        self.finish(nodesOf: name, from: membership)
     }
 
-    /// One node less, or another one of its zone in its place.
-    public init(removing name: String, isReplaced: Bool, _ cluster: Topology, _ charter: Charter) {
-        self.init(charter)
+    /// Plans to remove a node, or to replace it with a new one in the same zone.
+    public init(removing name: String, isReplaced: Bool, _ cluster: Topology, _ membership: ClusterMembership) {
+        self.init(membership)
         guard let node = cluster.node(named: name) else {
-            self.refuseUnknown("node", name, among: cluster.presentNodes.map(\.name))
+            self.rejectUnknown("node", name, among: cluster.presentNodes.map(\.name))
             return
         }
         let region = cluster.region(node.region).name
-        let known = charter.nodes[Int(node.id.index)]
+        let known = membership.nodes[Int(node.id.index)]
         guard known.stays else { return }
         if isReplaced {
-            self.charter.join(region, zone: node.zone, ringName: known.ringName)
-            self.charter.set(name, .leaving)
-        } else if known.standing == .joining {
-            self.charter.abandon(name)
+            self.membership.addNode(region, zone: node.zone, ringName: known.ringName)
+            self.membership.setState(of: name, to: .leaving)
+        } else if known.state == .joining {
+            self.membership.abortJoin(name)
         } else {
-            self.charter.set(name, .leaving)
-            self.checkCopies(without: node, of: region, from: charter)
+            self.membership.setState(of: name, to: .leaving)
+            self.checkReplicaPlacement(without: node, of: region, from: membership)
         }
-        self.finish(nodesOf: region, from: charter)
+        self.finish(nodesOf: region, from: membership)
     }
 
     /// Gives each zone of a region as many nodes as the file does.
-    mutating func match(nodesOf region: String, to wish: Topology) {
-        let former = self.charter
-        let wished = wish.zonesOfNodes(in: region)
+    mutating func match(nodesOf region: String, to desired: Topology) {
+        let former = self.membership
+        let desiredZones = desired.zonesOfNodes(in: region)
         var spare = former.nodes(of: region).filter(\.stays)
-        // Those stay whose names the file has, then the oldest.
+        // Keep the nodes that the file names first, then the oldest.
         spare =
-            spare.filter { wish.node(named: $0.name) != nil }
-            + spare.filter { wish.node(named: $0.name) == nil }
-        for zone in wished {
-            let isThere = { (node: Charter.Node) in former.zone(of: node) == zone }
-            if let place = spare.firstIndex(where: isThere) {
-                spare.remove(at: place)
+            spare.filter { desired.node(named: $0.name) != nil }
+            + spare.filter { desired.node(named: $0.name) == nil }
+        for zone in desiredZones {
+            let isThere = { (node: ClusterMembership.Node) in former.zone(of: node) == zone }
+            if let index = spare.firstIndex(where: isThere) {
+                spare.remove(at: index)
             } else {
-                self.charter.join(region, zone: zone)
+                self.membership.addNode(region, zone: zone)
             }
         }
-        for node in spare { self.charter.set(node.name, .leaving) }
-        if let rank = former.rank(of: region) { self.charter.regions[rank].asked = wished.sorted() }
-        self.tell(nodesOf: region, from: former)
+        for node in spare { self.membership.setState(of: node.name, to: .leaving) }
+        if let rank = former.rank(of: region) { self.membership.regions[rank].requestedZones = desiredZones.sorted() }
+        self.recordDifference(nodesOf: region, from: former)
     }
 
-    /// Every partition must keep its copies, and keep them as far apart as they are.
-    private mutating func checkCopies(
+    /// Rejects a removal that would reduce a partition's replica count or zone spread.
+    private mutating func checkReplicaPlacement(
         without node: Topology.Node,
         of region: String,
-        from former: Charter
+        from former: ClusterMembership
     ) {
         let factor = former.replicationFactor
-        let refusal = RemovalRefusal(
-            from: former.ringMembers(of: region, [.member]),
-            to: self.charter.ringMembers(of: region, [.member]),
+        let rejection = NodeRemovalRejection(
+            from: former.ringMembers(of: region, in: [.member]),
+            to: self.membership.ringMembers(of: region, in: [.member]),
             replicationFactor: factor
         )
         let reason: String
-        switch refusal {
+        switch rejection {
         case nil: return
         case .lastNode: reason = "\(node.name) is the last node of \(region)"
         case .tooFewNodes(let left, _):
@@ -114,33 +114,33 @@ extension TopologyPlan {
                 "\(node.name) is the last node of zone \(node.zone): without it two of a "
                 + "partition's \(factor) replicas would be in one zone"
         }
-        self.refuse(
+        self.reject(
             reason,
-            wayOut: "Replace it: atoll node replace \(node.name); or add one first: atoll node add "
+            hint: "Replace it: atoll node replace \(node.name); or add one first: atoll node add "
                 + "\(region) --zone \(node.zone)"
         )
     }
 
-    private mutating func finish(nodesOf region: String, from former: Charter) {
-        if let rank = former.rank(of: region), former.regions[rank].standing != .settled {
-            let state = former.regions[rank].standing == .new ? "is still joining" : "is leaving"
-            self.refuse("\(region) \(state)", wayOut: "Check its progress: atoll status")
+    private mutating func finish(nodesOf region: String, from former: ClusterMembership) {
+        if let rank = former.rank(of: region), former.regions[rank].state != .established {
+            let state = former.regions[rank].state == .new ? "is still joining" : "is leaving"
+            self.reject("\(region) \(state)", hint: "Check its progress: atoll status")
         }
-        self.tell(nodesOf: region, from: former)
+        self.recordDifference(nodesOf: region, from: former)
         self.checkLimits()
     }
 
-    private mutating func tell(nodesOf region: String, from former: Charter) {
-        let (before, after) = (former.nodes(of: region), self.charter.nodes(of: region))
+    private mutating func recordDifference(nodesOf region: String, from former: ClusterMembership) {
+        let (before, after) = (former.nodes(of: region), self.membership.nodes(of: region))
         guard before != after else { return }
         let steps = after.filter { !before.contains($0) }.map { node in
-            node.name + (node.standing == .joining ? " joins" : node.stays ? " stays" : " leaves")
+            node.name + (node.state == .joining ? " joins" : node.stays ? " stays" : " leaves")
         }
         self.differences.append(
             Difference(
                 subject: "nodes of \(region)",
-                now: Self.text(zones: former.zonesOfNodes(in: region)),
-                wished: Self.text(zones: self.charter.zonesOfNodes(in: region)),
+                current: Self.text(zones: former.zonesOfNodes(in: region)),
+                desired: Self.text(zones: self.membership.zonesOfNodes(in: region)),
                 steps: steps.joined(separator: ", ")
             )
         )
@@ -151,10 +151,10 @@ extension TopologyPlan {
         "\(zones.count) (\(zones.sorted().joined(separator: " ")))"
     }
 
-    private mutating func refuseUnknown(_ kind: String, _ name: String, among known: [String]) {
-        self.refuse(
+    private mutating func rejectUnknown(_ kind: String, _ name: String, among known: [String]) {
+        self.reject(
             "there is no \(kind) \(name)",
-            wayOut: Suggestion.nearest(to: name, among: known).map { "Did you mean \($0)?" }
+            hint: Suggestion.nearest(to: name, among: known).map { "Did you mean \($0)?" }
                 ?? "\"atoll status\" lists all names."
         )
     }

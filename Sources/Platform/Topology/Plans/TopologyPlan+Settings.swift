@@ -1,76 +1,76 @@
 import DNSFailover
 import Primitives
 
-/// What two files say otherwise of links, clocks and settings.
+/// Compares the links, clocks and settings of two topologies.
 extension TopologyPlan {
-    mutating func compare(_ running: Topology, with wish: Topology) {
-        let regions = wish.regions.map(\.name).filter { running.region(named: $0) != nil }
-        for (place, one) in regions.enumerated() {
-            for other in regions[(place + 1)...] {
-                self.compareLinks(one, other, running, wish)
+    mutating func compare(_ running: Topology, with requested: Topology) {
+        let regions = requested.regions.map(\.name).filter { running.region(named: $0) != nil }
+        for (index, one) in regions.enumerated() {
+            for other in regions[(index + 1)...] {
+                self.compareLinks(between: one, and: other, running: running, desired: requested)
             }
         }
-        let (now, wished) = (running.numbered(by: self.charter), wish.numbered(by: self.charter))
-        for region in regions { self.compareClocks(of: region, now, wished) }
+        let (now, desired) = (running.applying(self.membership), requested.applying(self.membership))
+        for region in regions { self.compareClocks(of: region, current: now, desired: desired) }
         for region in regions {
-            let (now, wished) = (running.daxText(of: region), wish.daxText(of: region))
-            guard now != wished else { continue }
+            let (now, desired) = (running.daxText(of: region), requested.daxText(of: region))
+            guard now != desired else { continue }
             self.differences.append(
-                Difference(subject: "dax of \(region)", now: now, wished: wished)
+                Difference(subject: "dax of \(region)", current: now, desired: desired)
             )
         }
         var fixed: [String] = []
-        for (now, wished) in zip(running.settings, wish.settings) where now.text != wished.text {
+        for (now, desired) in zip(running.settings, requested.settings) where now.text != desired.text {
             self.differences.append(
-                Difference(subject: now.key, now: now.text, wished: wished.text, steps: now.remark)
+                Difference(subject: now.key, current: now.text, desired: desired.text, steps: now.note)
             )
             if !now.isLive { fixed.append(now.key) }
         }
         guard !fixed.isEmpty else { return }
-        self.refuse(
+        self.reject(
             "\(fixed.joined(separator: ", ")) cannot change while the cluster runs",
-            wayOut: "Restart to apply the whole file; the data is kept: atoll down; atoll up FILE"
+            hint: "Restart to apply the whole file; the data is kept: atoll down; atoll up FILE"
         )
     }
 
-    /// Both directions are one difference where they are alike.
+    /// Records link differences, combining both directions if they are equal.
     private mutating func compareLinks(
-        _ one: String,
-        _ other: String,
-        _ running: Topology,
-        _ wish: Topology
+        between one: String,
+        and other: String,
+        running: Topology,
+        desired requested: Topology
     ) {
-        var ways = [(one, other), (other, one)].map { from, to in
+        var directions = [(one, other), (other, one)].map { from, to in
             Difference(
                 subject: "link \(from) → \(to)",
-                now: running.linkText(from: from, to: to),
-                wished: wish.linkText(from: from, to: to)
+                current: running.linkText(from: from, to: to),
+                desired: requested.linkText(from: from, to: to)
             )
         }
-        if ways[0].now == ways[1].now, ways[0].wished == ways[1].wished {
-            ways.removeLast()
-            ways[0].subject = "link \(one) ⇄ \(other)"
+        if directions[0].current == directions[1].current, directions[0].desired == directions[1].desired {
+            directions.removeLast()
+            directions[0].subject = "link \(one) ⇄ \(other)"
         }
-        self.differences += ways.filter { $0.now != $0.wished }
+        self.differences += directions.filter { $0.current != $0.desired }
     }
 
-    /// A region's nodes are one difference where they are alike.
-    private mutating func compareClocks(of region: String, _ now: Topology, _ wished: Topology) {
+    /// Records clock differences, combining a region's nodes if they are equal.
+    private mutating func compareClocks(of region: String, current now: Topology, desired: Topology) {
         var clocks = (now.region(named: region)?.nodes ?? []).map { id in
             Difference(
                 subject: "clock of \(now.node(id).name)",
-                now: now.node(id).clock.text,
-                wished: wished.node(id).clock.text
+                current: now.node(id).clock.text,
+                desired: desired.node(id).clock.text
             )
         }
         if let first = clocks.first,
-            clocks.allSatisfy({ $0.now == first.now && $0.wished == first.wished })
+            clocks.allSatisfy({ $0.current == first.current && $0.desired == first.desired })
         {
             clocks = [
-                Difference(subject: "clock of \(region)", now: first.now, wished: first.wished)
+                Difference(subject: "clock of \(region)", current: first.current, desired: first.desired)
             ]
         }
-        self.differences += clocks.filter { $0.now != $0.wished }
+        self.differences += clocks.filter { $0.current != $0.desired }
     }
 }
 
@@ -79,12 +79,12 @@ extension Topology {
     fileprivate struct Setting {
         var key: String
         var text: String
-        /// Whether processes that run can take another value.
+        /// Whether the setting can change while the cluster runs.
         var isLive = true
-        var remark = ""
+        var note = ""
     }
 
-    /// All that is not about regions, nodes, the links between regions and clocks.
+    /// All settings except regions, nodes, inter-region links and clocks.
     fileprivate var settings: [Setting] {
         let (tables, time) = (self.tables, Quantity.text(nanoseconds:))
         let ports =
@@ -102,7 +102,7 @@ extension Topology {
             Setting(
                 key: "partitions-per-table",
                 text: "\(self.partitionsPerNewTable)",
-                remark: "applies to new tables"
+                note: "applies to new tables"
             ),
             Setting(key: "control-plane-delay", text: time(tables.controlPlaneDelay)),
             Setting(key: "immediate", text: "\(tables.isImmediate)"),
@@ -133,7 +133,7 @@ extension Topology {
             ("any-region", "\(self.servesAnyRegion)"),
             ("security", self.security.text),
             ("durability", self.durability.rawValue),
-            ("stamps", self.stamps.rawValue),
+            ("stamps", self.timestamps.rawValue),
             ("ports", ports.map { "\($0)" }.joined(separator: " ")),
         ]
         return live + fixed.map { Setting(key: $0.key, text: $0.text, isLive: false) }

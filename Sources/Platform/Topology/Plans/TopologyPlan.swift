@@ -1,75 +1,75 @@
-/// What it takes to make a cluster what somebody wishes: a value, which changes nothing.
+/// The changes that would bring a cluster to a desired state; creating a plan has no effect.
 ///
-/// A plan with a refusal is not carried out, not even in part.
+/// A plan with a rejection is not executed, even in part.
 public struct TopologyPlan: Equatable, Sendable {
-    /// One thing that is otherwise than wished.
+    /// One difference between the current and the desired state.
     public struct Difference: Equatable, Sendable {
         /// `nodes of us-east-1`, `link us-east-1 → eu-west-1`, or a key of the file.
         public var subject: String
-        public var now: String
-        public var wished: String
-        /// What is done about it, where that is more than setting it.
+        public var current: String
+        public var desired: String
+        /// The resulting actions, if they go beyond changing a setting.
         public var steps = ""
     }
 
-    /// Why a wish is not carried out, and what would do.
-    public struct Refusal: Equatable, Sendable {
+    /// The reason that a request is rejected, and how to fix it.
+    public struct Rejection: Equatable, Sendable {
         public var reason: String
-        public var wayOut: String
+        public var hint: String
 
-        public init(_ reason: String, wayOut: String) {
+        public init(_ reason: String, hint: String) {
             self.reason = reason
-            self.wayOut = wayOut
+            self.hint = hint
         }
     }
 
-    /// With those that join and leave.
-    public internal(set) var charter: Charter
+    /// The planned membership, including joining and leaving members.
+    public internal(set) var membership: ClusterMembership
     public internal(set) var differences: [Difference] = []
-    public var refusals: [Refusal] = []
+    public var rejections: [Rejection] = []
 
-    init(_ charter: Charter) { self.charter = charter }
+    init(_ membership: ClusterMembership) { self.membership = membership }
 
-    mutating func refuse(_ reason: String, wayOut: String) {
-        self.refusals.append(Refusal(reason, wayOut: wayOut))
+    mutating func reject(_ reason: String, hint: String) {
+        self.rejections.append(Rejection(reason, hint: hint))
     }
 
-    /// Those that leave count too: they run beside the others until they are gone.
+    /// Checks the size limits, counting leaving nodes because they run until they are removed.
     mutating func checkLimits() {
-        let charter = self.charter
+        let membership = self.membership
         let steps = "Remove some nodes first, and add the new ones when the removal has finished."
-        let regions = charter.regions.filter { !$0.isGone }
+        let regions = membership.regions.filter { !$0.isGone }
         for region in regions {
             let (count, max) = (
-                charter.nodes(of: region.name).count, TopologyLimits.nodesPerRegionMax
+                membership.nodes(of: region.name).count, TopologyLimits.nodesPerRegionMax
             )
             if count > max {
-                self.refuse(
+                self.reject(
                     "\(region.name) would have \(count) nodes; the limit is \(max)",
-                    wayOut: steps
+                    hint: steps
                 )
             }
-            if charter.zonesOfNodes(in: region.name).distinct.count
+            if membership.zonesOfNodes(in: region.name).distinct.count
                 > TopologyLimits.zonesPerRegionMax
             {
-                self.refuse(
+                self.reject(
                     "\(region.name) would have more than \(TopologyLimits.zonesPerRegionMax) zones",
-                    wayOut: "Use one of its existing zones."
+                    hint: "Use one of its existing zones."
                 )
             }
         }
-        let count = charter.nodes.count { !$0.isGone }
+        let count = membership.nodes.count { !$0.isGone }
         if count > TopologyLimits.nodesMax {
-            self.refuse(
+            self.reject(
                 "there would be \(count) nodes; the limit is \(TopologyLimits.nodesMax)",
-                wayOut: steps
+                hint: steps
             )
         }
-        if !charter.isWithinLimits {
-            self.refuse(
-                "cluster \(charter.cluster) has run out of region or node IDs, which are never "
+        if !membership.isWithinLimits {
+            self.reject(
+                "cluster \(membership.cluster) has run out of region or node IDs, which are never "
                     + "reused",
-                wayOut: "Start a new cluster: atoll up --cluster NAME"
+                hint: "Start a new cluster: atoll up --cluster NAME"
             )
         }
     }

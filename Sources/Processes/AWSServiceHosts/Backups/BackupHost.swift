@@ -8,52 +8,55 @@ import JSON
 public import Primitives
 import Topology
 
-/// Answers DynamoDB's operations on backups, exports and imports, and does the chores of
-/// ``Backups``: questions to nodes, jobs, folders.
+/// Serves DynamoDB's backup, export and import operations.
+///
+/// It also executes the tasks of ``Backups``: node queries, jobs and folder changes.
 @MainLoop public final class BackupHost: ServiceHost {
-    /// What it has of the cluster beside its context.
-    struct Surroundings {
+    /// The parts of the cluster that the host needs besides its context.
+    struct Dependencies {
         let directory: ClusterDirectory
-        /// Its nodes run on other hosts.
+        /// Whether the cluster's nodes run on other hosts.
         let isAttached: Bool
-        let ask: ScalingHost.Ask
+        let queryRegion: AutoScalingHost.QueryRegion
         let tables: () -> TableTopology
-        /// The members of every order that say where nodes, gateway and keys are.
+        /// Returns the job specification fields that locate the nodes, the gateway and the keys.
         let ports: () -> JSONValue
-        /// The file that jobs are run by.
+        /// Returns the path of the executable that runs jobs.
         let program: () throws(ClusterError) -> String
     }
 
-    private static let shelfName = "backups"
+    private static let storeName = "backups"
 
     public let signingName = "dynamodb"
     private let context: ServiceContext
-    private let cluster: Surroundings
+    private let cluster: Dependencies
     private let runner: JobRunner
-    private let records: VaultRecords
-    /// Nil once it has stopped.
+    private let records: BackupRecordFiles
+    /// The backup state machine, or nil after the host has stopped.
     private var state: Backups?
-    /// What KMS has, as its host says.
-    public var keys = KeyBook()
+    /// The KMS key states, as the KMS host last reported them.
+    public var keys = KMSKeyStates()
 
-    init(_ context: ServiceContext, _ cluster: Surroundings) {
+    init(_ context: ServiceContext, _ cluster: Dependencies) {
         self.context = context
         self.cluster = cluster
         self.runner = JobRunner(folder: cluster.directory.jobs, on: context.loop)
-        self.records = VaultRecords(
-            vault: cluster.directory.vault,
-            isSynced: context.shelf.isSynced
+        self.records = BackupRecordFiles(
+            backupStore: cluster.directory.backupStore,
+            isSynced: context.store.isSynced
         )
         let advice = "Atoll rebuilds it from the vault, without the list of jobs"
         var state = Backups(
             self.settings,
-            saved: context.shelf.load(Self.shelfName, advice: advice)
+            saved: context.store.load(Self.storeName, advice: advice)
         )
-        for warning in state.reconcile(with: self.records.scan()) { context.note(warning) }
+        for warning in state.reconcile(with: self.records.scan()) { context.logEvent(warning) }
         self.state = state
     }
 
-    /// Ends every job and begins nothing more; the next start goes on from what is on the shelf.
+    /// Kills all jobs and starts no more.
+    ///
+    /// The next start resumes from the saved state.
     public func stop() async {
         self.state = nil
         await self.runner.killAll()
@@ -62,7 +65,7 @@ import Topology
     private var settings: BackupSettings {
         let tables = self.cluster.tables()
         var settings = BackupSettings(
-            vault: self.cluster.directory.vault,
+            backupStore: self.cluster.directory.backupStore,
             regions: self.context.regions()
         )
         settings.delay = tables.controlPlaneDelay
@@ -76,27 +79,27 @@ import Topology
         self.cluster.tables().s3Port.map { .string("http://127.0.0.1:\($0)") }
     }
 
-    public func answer(_ request: ServiceCall) async -> ServiceReply {
+    public func respond(to request: ServiceCall) async -> ServiceReply {
         guard let input = try? JSONValue(parsing: request.body) else {
             let failure = ServiceFailure("SerializationException", "The request cannot be read.")
             return ServiceReply(failure, .json10)
         }
         if self.cluster.isAttached,
-            let reason = AttachedLimits.refusal(ofOperation: request.operation, input)
+            let reason = AttachedLimits.rejection(ofOperation: request.operation, input)
         {
             return ServiceReply(ServiceFailure("ValidationException", reason), .json10)
         }
         let call = BackupCall(request.operation, input, in: request.region, at: self.context.now)
-        return await self.answer(call)
+        return await self.respond(to: call)
     }
 
-    public func answer(_ call: BackupCall) async -> ServiceReply {
+    public func respond(to call: BackupCall) async -> ServiceReply {
         var call = call
-        self.hearProgress()
-        while let step = self.change({ $0.step(&call, at: $1) }) {
+        self.updateJobProgress()
+        while let step = self.withState({ $0.step(&call, at: $1) }) {
             switch step {
             case .reply(let status, let body): return ServiceReply(body, .json10, status: status)
-            case .ask(let question): call.hear(await self.ask(question), to: question)
+            case .sendRequest(let query): call.recordResponse(await self.queryRegion(query), to: query)
             case .wait: await self.context.loop.sleep(milliseconds: 10)
             }
         }
@@ -105,18 +108,18 @@ import Topology
     }
 
     public func tick(now: WallTime) {
-        self.hearProgress()
-        self.change { _, _ in }
+        self.updateJobProgress()
+        self.withState { _, _ in }
     }
 
-    private func hearProgress() {
+    private func updateJobProgress() {
         for (ticket, progress) in self.runner.progress {
-            self.state?.hear(progress: progress, of: ticket)
+            self.state?.update(progress: progress, of: ticket)
         }
     }
 
     public func report(_ request: BackupList.Request) throws(APIError) -> BackupList {
-        self.hearProgress()
+        self.updateJobProgress()
         let (table, region) = (request.table, request.region)
         guard let report = self.state?.report(table: table, region: region, at: self.context.now)
         else { throw APIError(409, "the cluster is stopping") }
@@ -128,13 +131,15 @@ import Topology
         }
     }
 
-    private func ask(_ question: NodeQuestion) async -> JSONValue? {
-        await self.cluster.ask(question.operation, question.body, question.region)
+    private func queryRegion(_ query: BackupNodeRequest) async -> JSONValue? {
+        await self.cluster.queryRegion(query.operation, query.body, query.region)
     }
 
-    /// Works on the state, saves it, and begins what follows; nil once it has stopped.
+    /// Mutates the state, saves it, and starts the resulting tasks.
+    ///
+    /// Returns nil after the host has stopped.
     @discardableResult
-    private func change<Output>(_ body: (inout Backups, WallTime) -> Output) -> Output? {
+    private func withState<Output>(_ body: (inout Backups, WallTime) -> Output) -> Output? {
         guard var state = self.state.take() else { return nil }
         let now = self.context.now
         state.settings = self.settings
@@ -143,31 +148,31 @@ import Topology
         for chore in chores {
             do throws(FileError) {
                 switch chore {
-                case .remove(let folder): try Files.remove(folder)
-                case .record(let record, let folder): try self.records.write(record, in: folder)
+                case .removeFolder(let folder): try Files.remove(folder)
+                case .writeRecord(let record, let folder): try self.records.write(record, in: folder)
                 default: continue
                 }
             } catch {
-                self.context.note("warning: \(error)")
+                self.context.logEvent("warning: \(error)")
             }
         }
-        if let saved = state.takeUnsaved() { self.context.shelf.save(saved, as: Self.shelfName) }
+        if let saved = state.snapshotIfChanged() { self.context.store.save(saved, as: Self.storeName) }
         self.state = state
-        for chore in chores { self.begin(chore) }
+        for chore in chores { self.startTask(chore) }
         return output
     }
 
-    private func begin(_ chore: Chore) {
-        func finish(_ ticket: Ticket, _ outcome: JSONValue?) {
-            self.change { $0.finish(ticket, with: outcome, at: $1) }
+    private func startTask(_ chore: BackupEffect) {
+        func finish(_ ticket: BackupEffectOwner, _ outcome: JSONValue?) {
+            self.withState { $0.finish(ticket, with: outcome, at: $1) }
         }
         switch chore {
-        case .remove, .record: return
-        case .note(let text): self.context.note(text)
-        case .stop(let ticket): self.runner.stop(ticket)
-        case .ask(let ticket, let question):
-            MainLoop.start { finish(ticket, await self.ask(question)) }
-        case .run(let ticket, let members):
+        case .removeFolder, .writeRecord: return
+        case .logEvent(let text): self.context.logEvent(text)
+        case .stopJob(let ticket): self.runner.stop(ticket)
+        case .sendRequest(let ticket, let query):
+            MainLoop.start { finish(ticket, await self.queryRegion(query)) }
+        case .runJob(let ticket, let members):
             var order = members.adding(self.cluster.ports())
             order["buckets"] = .string(self.cluster.directory.buckets)
             order["s3"] = self.s3
@@ -177,7 +182,7 @@ import Topology
                     finish(ticket, $0)
                 }
             } catch {
-                let line = JobRunner.failure("its job cannot be started: \(error.message)")
+                let line = JobRunner.failureLine("its job cannot be started: \(error.message)")
                 MainLoop.start { finish(ticket, line) }
             }
         }

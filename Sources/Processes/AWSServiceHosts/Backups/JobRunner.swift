@@ -4,23 +4,23 @@ import EventLoop
 import Glibc
 import JSON
 
-/// Runs `atoll job`, a process for each order, and reads what these say.
+/// Runs one `atoll job` process per job and reads its output.
 ///
-/// Order and output are files, which are deleted when the job ends.
+/// The job's specification and output are files, which are deleted when the job ends.
 @MainLoop final class JobRunner {
     private struct Job {
         let child: ChildProcess
         let path: String
     }
 
-    /// What a job that is asked to stop is given for its reports.
-    private static let grace: UInt64 = 10_000_000_000
-    /// Of a line of its output.
+    /// The time that a stopping job has to write its reports before it is killed.
+    private static let gracePeriod: UInt64 = 10_000_000_000
+    /// The maximum length of one line of a job's output.
     private static let lineBytesMax = 1 << 20
 
     private let loop: EventLoop
     private let folder: String
-    private var jobs: [Ticket: Job] = [:]
+    private var jobs: [BackupEffectOwner: Job] = [:]
     private var count = 0
 
     init(folder: String, on loop: EventLoop) {
@@ -30,8 +30,8 @@ import JSON
         try? Files.remove(folder)
     }
 
-    /// The last line of a job that could not say it.
-    static func failure(_ message: String) -> JSONValue {
+    /// Builds the final output line for a job that failed without writing one.
+    static func failureLine(_ message: String) -> JSONValue {
         [
             "failure": [
                 "code": "InternalServerError", "message": .string(message), "isPassing": true,
@@ -39,10 +39,10 @@ import JSON
         ]
     }
 
-    /// `onEnd` is given the job's last line.
+    /// Starts a job and calls `onEnd` with its last output line.
     func run(
         _ order: JSONValue,
-        for ticket: Ticket,
+        for ticket: BackupEffectOwner,
         by program: String,
         onEnd: @escaping (JSONValue) -> Void
     ) throws(ClusterError) {
@@ -66,8 +66,8 @@ import JSON
                 let end =
                     signal != 0 ? "was killed by signal \(signal)" : "exited with status \(status)"
                 let line =
-                    Self.last(of: path, limit: Self.lineBytesMax, ["result", "failure"])
-                    ?? Self.failure("its job \(end): \(Files.lastLine(path + ".log") ?? "")")
+                    Self.lastJSONLine(of: path, limit: Self.lineBytesMax, withAnyOf: ["result", "failure"])
+                    ?? Self.failureLine("its job \(end): \(Files.lastLine(path + ".log") ?? "")")
                 self.jobs[ticket] = nil
                 for end in [".json", ".log"] { try? Files.remove(path + end) }
                 onEnd(line)
@@ -78,7 +78,7 @@ import JSON
         }
     }
 
-    private static func last(of path: String, limit: Int, _ members: [String]) -> JSONValue? {
+    private static func lastJSONLine(of path: String, limit: Int, withAnyOf members: [String]) -> JSONValue? {
         for line in Files.tail(path + ".log", limit: limit).split(separator: 0x0A).reversed() {
             guard let json = try? JSONValue(parsing: Array(line)) else { continue }
             if members.contains(where: { json[$0] != nil }) { return json }
@@ -86,20 +86,20 @@ import JSON
         return nil
     }
 
-    /// How far each job that runs has last said it is.
-    var progress: [Ticket: JSONValue] {
+    /// The latest progress that each running job has reported.
+    var progress: [BackupEffectOwner: JSONValue] {
         self.jobs.compactMapValues {
-            Self.last(of: $0.path, limit: 8_192, ["progress"])?["progress"]
+            Self.lastJSONLine(of: $0.path, limit: 8_192, withAnyOf: ["progress"])?["progress"]
         }
     }
 
-    func stop(_ ticket: Ticket) {
+    func stop(_ ticket: BackupEffectOwner) {
         guard let child = self.jobs[ticket]?.child else { return }
         try? child.kill(SIGTERM)
-        self.loop.timer(afterNanoseconds: Self.grace) { try? child.kill(SIGKILL) }
+        self.loop.timer(afterNanoseconds: Self.gracePeriod) { try? child.kill(SIGKILL) }
     }
 
-    /// Returns when none is left.
+    /// Kills all jobs and waits until they have exited.
     func killAll() async {
         for job in self.jobs.values { try? job.child.kill(SIGKILL) }
         while !self.jobs.isEmpty { await self.loop.sleep(milliseconds: 2) }

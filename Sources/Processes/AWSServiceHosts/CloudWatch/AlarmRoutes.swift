@@ -2,11 +2,12 @@ import CommandKit
 import HTTP
 import JSON
 
-/// Which address stands for an action such as an SNS topic, so that alarms can stay as they are.
+/// Maps alarm actions, such as SNS topics, to local addresses, so that alarm definitions need no
+/// changes.
 struct AlarmRoutes: Sendable {
     static let countMax = 100
 
-    /// By an ARN, by its last part, or by `*` for all others.
+    /// Addresses keyed by an ARN, by its last component, or by `*` for all other actions.
     private var addresses: [String: LocalAddress] = [:]
 
     init(_ json: JSONValue) {
@@ -22,7 +23,7 @@ struct AlarmRoutes: Sendable {
         return self.addresses[action] ?? self.addresses[name] ?? self.addresses["*"]
     }
 
-    /// Without an address the route is removed.
+    /// Sets the address for an action, or removes the route if `text` is nil.
     mutating func set(_ text: String?, for action: String) throws(ClusterError) {
         guard let text else {
             guard self.addresses.removeValue(forKey: action) == nil else { return }

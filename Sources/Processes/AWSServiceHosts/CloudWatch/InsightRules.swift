@@ -20,11 +20,11 @@ struct InsightRules {
         "Average",
     ]
 
-    let usage: UsageDesk
+    let usage: UsageCollector
     let scale: () -> CapacityScale?
 
-    /// Nil for an operation that is not one of theirs.
-    func answer(_ operation: String, _ input: JSONValue, _ region: String)
+    /// Serves a Contributor Insights operation, or returns nil for any other operation.
+    func respond(to operation: String, input: JSONValue, in region: String)
         async throws(ServiceFailure) -> JSONValue?
     {
         switch operation {
@@ -37,7 +37,7 @@ struct InsightRules {
     private func describe(_ input: JSONValue, in region: String) async throws(ServiceFailure)
         -> JSONValue
     {
-        let limit = try Self.count("MaxResults", input, in: 1...500) ?? 500
+        let limit = try Self.intParameter("MaxResults", of: input, in: 1...500) ?? 500
         let after = input["NextToken"]?.string ?? ""
         guard after.isEmpty || after.hasPrefix("DynamoDBContributorInsights-") else {
             throw ServiceFailure("InvalidNextToken", "The next token is not valid.")
@@ -48,15 +48,15 @@ struct InsightRules {
         return output
     }
 
-    /// Its values are what is known for certain.
+    /// Serves `GetInsightRuleReport`, with contributor values that are guaranteed lower bounds.
     private func report(_ input: JSONValue, in region: String) async throws(ServiceFailure)
         -> JSONValue
     {
         for name in ["RuleName", "StartTime", "EndTime", "Period"] where input[name] == nil {
             throw ServiceFailure("MissingParameter", "The parameter \(name) is required.")
         }
-        let period = try Self.count("Period", input, in: 1...Int(Int32.max)) ?? 60
-        let limit = try Self.count("MaxContributorCount", input, in: 1...100) ?? 10
+        let period = try Self.intParameter("Period", of: input, in: 1...Int(Int32.max)) ?? 60
+        let limit = try Self.intParameter("MaxContributorCount", of: input, in: 1...100) ?? 10
         let times = ["StartTime", "EndTime"].map { min(max(input[$0]?.real ?? 0, 0), 1e10) }
         guard times[0] < times[1] else { throw Self.invalid("StartTime must be before EndTime.") }
         guard input.texts("Metrics").allSatisfy(Self.metrics.contains) else {
@@ -72,7 +72,7 @@ struct InsightRules {
             throw ServiceFailure("ResourceNotFoundException", message, status: 404)
         }
         let points = self.points(of: rule, from: times[0], to: times[1], period: UInt64(period))
-        return self.json(points, rule, limit, byMaximum: order == "Maximum", input.texts("Metrics"))
+        return self.reportJSON(points, rule: rule, limit: limit, byMaximum: order == "Maximum", metrics: input.texts("Metrics"))
     }
 
     private func rules(in region: String) async -> [Rule] {
@@ -86,7 +86,7 @@ struct InsightRules {
         }.sorted { $0.name < $1.name }
     }
 
-    /// The periods in which it had keys, the oldest first.
+    /// Returns the periods in which the rule recorded keys, oldest first.
     private func points(of rule: Rule, from: Double, to: Double, period: UInt64)
         -> [(second: UInt64, keys: HotKeys)]
     {
@@ -101,23 +101,23 @@ struct InsightRules {
             guard let keys = slice.keys[ranking] else { continue }
             let second = start + (slice.start / 1_000_000_000 - start) / period * period
             if points.last?.second != second { points.append((second, HotKeys())) }
-            points[points.count - 1].keys.gather(keys)
+            points[points.count - 1].keys.mergeAndTrim(keys)
         }
         return points
     }
 
-    private func json(
+    private func reportJSON(
         _ points: [(second: UInt64, keys: HotKeys)],
-        _ rule: Rule,
-        _ limit: Int,
+        rule: Rule,
+        limit: Int,
         byMaximum: Bool,
-        _ metrics: [String]
+        metrics: [String]
     ) -> JSONValue {
-        let factor = rule.kind.isOfAccesses ? (self.scale() ?? .real).unitsPerHalfUnit : 1
+        let factor = rule.kind.countsAccesses ? (self.scale() ?? .real).unitsPerHalfUnit : 1
         let value = { (weight: UInt64) in JSONValue.real(Double(weight) * factor) }
-        var whole = HotKeys()
-        for point in points { whole.gather(point.keys) }
-        let ranked = whole.hottest.map { key -> (key: HotKeys.Key, rank: UInt64) in
+        var merged = HotKeys()
+        for point in points { merged.mergeAndTrim(point.keys) }
+        let ranked = merged.hottest.map { key -> (key: HotKeys.Key, rank: UInt64) in
             let most = { points.compactMap { $0.keys[key.text]?.least }.max() ?? 0 }
             return (key, byMaximum ? most() : key.least)
         }.sorted { $0.rank > $1.rank }
@@ -128,7 +128,7 @@ struct InsightRules {
                 }
             }
             return [
-                "Keys": .array(Self.values(of: key.text, rule).map { .string($0) }),
+                "Keys": .array(Self.keyValues(of: key.text, rule: rule).map { .string($0) }),
                 "ApproximateAggregateValue": value(key.least),
                 "Datapoints": .array(datapoints),
             ]
@@ -139,27 +139,29 @@ struct InsightRules {
                 "UniqueContributors": .real(Double(keys.keyCount)), "Sum": value(keys.total),
                 "MaxContributorValue": most, "Maximum": most,
             ]
-            let asked = (known.members ?? []).filter { metrics.contains($0.name) }
-            return .object([.init("Timestamp", .integer(second))] + asked)
+            let requested = (known.members ?? []).filter { metrics.contains($0.name) }
+            return .object([.init("Timestamp", .integer(second))] + requested)
         }
         return [
-            "KeyLabels": rule.kind.isOfItems ? ["PartitionKey", "SortKey"] : ["PartitionKey"],
+            "KeyLabels": rule.kind.isPerItem ? ["PartitionKey", "SortKey"] : ["PartitionKey"],
             "AggregationStatistic": "Sum",
-            "AggregateValue": value(whole.total),
-            "ApproximateUniqueCount": .integer(whole.keyCount),
+            "AggregateValue": value(merged.total),
+            "ApproximateUniqueCount": .integer(merged.keyCount),
             "Contributors": .array(contributors),
             "MetricDatapoints": .array(metrics.isEmpty ? [] : datapoints),
         ]
     }
 
-    /// The partition key, and perhaps the sort key; one of several attributes keeps its bars.
-    private static func values(of text: String, _ rule: Rule) -> [String] {
+    /// Splits a key's text into the partition key and the optional sort key.
+    ///
+    /// A multi-attribute key keeps its `|` separators.
+    private static func keyValues(of text: String, rule: Rule) -> [String] {
         let parts = text.utf8.split(separator: UInt8(ascii: "|"), omittingEmptySubsequences: false)
             .map { String(decoding: $0, as: UTF8.self) }
         let count = rule.resource.partitionKey.count
         return [parts.prefix(count), parts.dropFirst(count)].filter { !$0.isEmpty }.map { key in
             let text = key.joined(separator: "|")
-            // Bars and percent signs are escaped as in addresses, but a plus is no blank.
+            // `|` and `%` are percent-encoded as in URLs, but `+` does not stand for a space.
             let bytes = text.utf8.flatMap { $0 == UInt8(ascii: "+") ? Array("%2B".utf8) : [$0] }
             return key.count == 1 ? PercentCoding.decoded(bytes[...]) : text
         }
@@ -178,7 +180,7 @@ struct InsightRules {
         ]
     }
 
-    private static func count(_ name: String, _ input: JSONValue, in range: ClosedRange<Int>)
+    private static func intParameter(_ name: String, of input: JSONValue, in range: ClosedRange<Int>)
         throws(ServiceFailure) -> Int?
     {
         guard let given = input[name] else { return nil }
@@ -194,8 +196,8 @@ struct InsightRules {
 }
 
 extension HotKeys {
-    /// Merges, and keeps a few times as many as a report may name.
-    fileprivate mutating func gather(_ other: HotKeys) {
+    /// Merges `other`, keeping a few times as many keys as a report can list.
+    fileprivate mutating func mergeAndTrim(_ other: HotKeys) {
         self.merge(other)
         if self.count > 600 { self.trim(to: 300) }
     }

@@ -10,55 +10,55 @@ import Faults
 import JSON
 import Primitives
 
-/// Hosts the Fault Injection Service of every region, and does what its experiments ask for.
+/// Hosts the Fault Injection Service in every region and executes its experiments.
 ///
-/// Their faults are those of `atoll fault`: listed, timed and healed as any other. So the host
-/// only watches them end, whoever ends them.
+/// Experiments inject ordinary `atoll fault` faults, which are listed, timed and healed like any
+/// other. The host therefore only observes when they end.
 @MainLoop final class FISHost: ServiceHost {
     let signingName = "fis"
     private let context: ServiceContext
-    private let monitoring: MonitoringHost
-    private let bench: FaultBench
+    private let monitoring: CloudWatchHost
+    private let adapter: FISFaultAdapter
     private var injectors: [String: FaultInjector] = [:]
-    /// By region, the revision that is on the shelf.
-    private var shelved: [String: Int] = [:]
-    /// In force, as far as experiments know.
+    /// The saved revision of each region.
+    private var savedRevisions: [String: Int] = [:]
+    /// The faults that experiments consider active.
     private var faults: [(region: String, action: ActionID, fault: ActiveFault)] = []
     private var timer: LoopTimer?
 
-    /// While an experiment is under way: how late it may learn of an alarm or of a fault's end.
-    private static let lookEvery: Nanoseconds = .milliseconds(100)
+    /// How often a running experiment checks for alarms and ended faults.
+    private static let pollInterval: Nanoseconds = .milliseconds(100)
 
-    init(_ context: ServiceContext, _ monitoring: MonitoringHost, _ bench: FaultBench) {
+    init(_ context: ServiceContext, _ monitoring: CloudWatchHost, _ adapter: FISFaultAdapter) {
         self.context = context
         self.monitoring = monitoring
-        self.bench = bench
+        self.adapter = adapter
     }
 
-    func answer(_ call: ServiceCall) async -> ServiceReply {
+    func respond(to call: ServiceCall) async -> ServiceReply {
         let now = self.context.now
         var injector = self.injectors.removeValue(forKey: call.region) ?? self.load(call.region)
-        let reply = injector.answer(call, at: now)
+        let reply = injector.respond(to: call, at: now)
         self.injectors[call.region] = injector
         self.advance()
         return reply
     }
 
-    /// It has a faster timer of its own, and none while nothing runs.
+    /// Does nothing: the host runs its own, faster timer while an experiment is active.
     func tick(now: WallTime) {}
 
     private func load(_ region: String) -> FaultInjector {
-        let (now, saved) = (self.context.now, self.context.shelf.load("fis-\(region)"))
+        let (now, saved) = (self.context.now, self.context.store.load("fis-\(region)"))
         return FaultInjector(region: region, seed: .random(in: 0 ... .max), saved: saved, at: now)
     }
 
     // MARK: Rounds
 
     private func advance() {
-        // What the shelf says of an experiment under way, the next start puts right.
-        guard !self.bench.isClosed else { return }
+        // The next start corrects the saved state of any experiment that was still running.
+        guard !self.adapter.isClosed else { return }
         let (now, present) = (self.context.now, self.context.regions())
-        self.noteEnds(at: now)
+        self.reportEndedFaults(at: now)
         for region in self.injectors.keys.sorted() {
             if !present.contains(region) {
                 self.injectors[region]?.stopAll(
@@ -66,35 +66,38 @@ import Primitives
                     at: now
                 )
             }
-            let alarms = self.states(of: self.injectors[region]?.watchedAlarms ?? [], from: region)
+            let alarms = self.alarmStates(of: self.injectors[region]?.watchedAlarms ?? [], from: region)
             for effect in self.injectors[region]?.advance(to: now, alarms: alarms) ?? [] {
                 self.perform(effect, in: region)
             }
-            self.shelve(region)
+            self.saveIfChanged(region)
         }
         guard self.timer == nil, !self.injectors.values.allSatisfy(\.isIdle) else { return }
-        self.timer = self.context.loop.timer(afterNanoseconds: Self.lookEvery) {
+        self.timer = self.context.loop.timer(afterNanoseconds: Self.pollInterval) {
             self.timer = nil
             self.advance()
         }
     }
 
-    private func noteEnds(at now: WallTime) {
+    private func reportEndedFaults(at now: WallTime) {
         for (region, action, fault) in self.faults {
-            let news: FaultNews? =
+            let update: FISFaultUpdate? =
                 switch fault.end {
                 case .byItself: .expired
                 case .healed, .restarted, .withoutEffect, .removed: .healed
-                case nil: fault.problem.map { .stuck($0) }
+                case nil: fault.problem.map { .healFailed($0) }
                 }
-            guard let news else { continue }
+            guard let update else { continue }
             self.faults.removeAll { $0.action == action }
-            self.injectors[region]?.take(news, of: action, at: now)
+            self.injectors[region]?.handleFaultUpdate(update, of: action, at: now)
         }
     }
 
-    /// Alarms are found by region and name: templates are written for another account.
-    private func states(of arns: [String], from own: String) -> [String: String] {
+    /// Returns the state of each alarm, by ARN.
+    ///
+    /// Alarms are matched by region and name only, because templates are written for another
+    /// account.
+    private func alarmStates(of arns: [String], from own: String) -> [String: String] {
         var states: [String: String] = [:]
         let present = self.context.regions()
         for arn in arns {
@@ -106,21 +109,21 @@ import Primitives
         return states
     }
 
-    private func shelve(_ region: String) {
-        guard let injector = self.injectors[region], injector.revision != self.shelved[region] ?? 0
+    private func saveIfChanged(_ region: String) {
+        guard let injector = self.injectors[region], injector.revision != self.savedRevisions[region] ?? 0
         else { return }
-        self.shelved[region] = injector.revision
-        self.context.shelf.save(injector.saved, as: "fis-\(region)")
+        self.savedRevisions[region] = injector.revision
+        self.context.store.save(injector.saved, as: "fis-\(region)")
     }
 
     // MARK: Effects
 
-    private func perform(_ effect: Effect, in region: String) {
+    private func perform(_ effect: FISEffect, in region: String) {
         switch effect {
-        case .tell(let text): self.context.note(text)
-        case .survey(let experiment, let withTables):
+        case .logEvent(let text): self.context.logEvent(text)
+        case .fetchInventory(let experiment, let withTables):
             MainLoop.start {
-                await self.survey(for: experiment, in: region, withTables: withTables)
+                await self.fetchInventory(for: experiment, in: region, withTables: withTables)
             }
         case .inject(let action, let disruption, let span):
             MainLoop.start {
@@ -131,16 +134,16 @@ import Primitives
                 return
             }
             MainLoop.start {
-                await self.bench.heal(fault)
+                await self.adapter.heal(fault)
                 self.advance()
             }
         }
     }
 
-    private func survey(for experiment: String, in region: String, withTables: Bool) async {
+    private func fetchInventory(for experiment: String, in region: String, withTables: Bool) async {
         do throws(FaultError) {
-            let inventory = try await self.bench.inventory(of: region, withTables: withTables)
-            self.injectors[region]?.take(inventory, for: experiment, at: self.context.now)
+            let inventory = try await self.adapter.inventory(of: region, withTables: withTables)
+            self.injectors[region]?.resolveTargets(in: inventory, for: experiment, at: self.context.now)
         } catch {
             self.injectors[region]?.fail(experiment, because: error.message, at: self.context.now)
         }
@@ -153,10 +156,10 @@ import Primitives
         for action: ActionID,
         in region: String
     ) async {
-        let news: FaultNews
+        let update: FISFaultUpdate
         do throws(FaultError) {
-            let fault = try await self.bench.inject(disruption, lasting: span) {
-                self.injectors[region]?.wants(action) == true
+            let fault = try await self.adapter.inject(disruption, lasting: span) {
+                self.injectors[region]?.needsInjection(action) == true
             }
             self.faults.append((region, action, fault))
             let started = ActionFault {
@@ -164,11 +167,11 @@ import Primitives
                     fault.name, fault.fault.title, fault.proof ?? []
                 )
             }
-            news = .injected(JSONValue(encoding: started))
+            update = .injected(JSONValue(encoding: started))
         } catch {
-            news = .refused(error.message)
+            update = .rejected(error.message)
         }
-        self.injectors[region]?.take(news, of: action, at: self.context.now)
+        self.injectors[region]?.handleFaultUpdate(update, of: action, at: self.context.now)
         self.advance()
     }
 }

@@ -31,7 +31,7 @@ public import Topology
         (self.loop, self.options, self.style) = (loop, options, style)
         self.http = HTTPClient(loop, keepsConnections: true)
         self.startedAt = loop.now
-        self.membership = Membership(file, options.admission.charter, ports)
+        self.membership = Membership(file, options.admission.membership, ports)
         self.store = ClusterStore(options, self.membership, self.log, style: style, on: loop)
     }
 
@@ -39,27 +39,27 @@ public import Topology
     public var phase: ClusterState.Phase { self.run.phase }
     public var isStopping: Bool { self.run.stopping.isOpen }
     public var file: Topology { self.membership.file }
-    public var charter: Charter { self.membership.charter }
+    public var membershipRecord: ClusterMembership { self.membership.record }
     public var topology: Topology { self.membership.topology }
     public var ports: ClusterPorts { self.membership.ports }
     public var revision: Int { self.membership.revision }
-    public var changeTurn: Turnstile { self.membership.changeTurn }
+    public var changeLock: AsyncMutex { self.membership.changeLock }
     /// The names of the regions that have not been removed.
     public var regionNames: [String] { self.topology.presentRegions.map(\.name) }
     public var scheme: String { self.topology.security.tls == .off ? "http" : "https" }
 
-    public func standing(of node: NodeProcess) -> Charter.NodeStanding {
-        self.charter.nodes[node.index].standing
+    public func memberState(of node: NodeProcess) -> ClusterMembership.MemberState {
+        self.membershipRecord.nodes[node.index].state
     }
 
     /// Prints a line to the log.
-    public func say(_ text: String) { self.log.print(text) }
+    public func logLine(_ text: String) { self.log.print(text) }
 
     /// Logs an event, and keeps it for `atoll status` and the dashboard.
-    public func note(
+    public func logEvent(
         _ text: String,
         at time: UInt64? = nil,
-        _ kind: FilmEvent.Kind = .note,
+        _ kind: TimelineEvent.Kind = .note,
         of fault: String? = nil
     ) {
         self.log.add(.init(at: time ?? self.loop.now, kind: kind, text: text, fault: fault))
@@ -71,17 +71,17 @@ public import Topology
         let others = "; regions are " + known.joined(separator: ", ")
         guard !regions.isEmpty else { throw APIError(400, "no region given" + others) }
         guard let unknown = regions.first(where: { !known.contains($0) }) else { return }
-        let clause = Suggestion.clause(for: unknown, among: known, otherwise: others)
+        let clause = Suggestion.suffix(for: unknown, among: known, otherwise: others)
         throw APIError(400, "there is no region \(unknown)" + clause)
     }
 
     /// The commands that discard a region's data and start it again.
-    public func renewal(of region: String) -> String {
+    public func resetCommands(for region: String) -> String {
         let start = self.options.start.line(
-            without: StartCommand.aboutData,
+            without: StartCommand.dataResetOptions,
             // Nodes on other hosts can only be erased all together.
             adding: [self.file.hasHosts ? ("--fresh", "") : ("--fresh-region", region)]
         )
-        return "atoll down\(ClusterDirectory.choice(of: self.options.cluster)); \(start)"
+        return "atoll down\(ClusterDirectory.clusterOption(for: self.options.cluster)); \(start)"
     }
 }

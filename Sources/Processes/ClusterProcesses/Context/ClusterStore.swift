@@ -13,7 +13,7 @@ import Topology
     private let log: EventLog
     private let style: TextStyle
     private let loop: EventLoop
-    private var keyKeepers: [KeyKeeper] = []
+    private var keyFileGuards: [KeyFileMonitor] = []
 
     init(
         _ options: SupervisorOptions,
@@ -30,19 +30,19 @@ import Topology
     private var topology: Topology { self.membership.topology }
 
     /// Whether the directory was deleted or replaced, so that nothing may be written to its path.
-    var hasLostDirectory: Bool { self.options.lock.hasLost(self.directory) }
+    var hasLostDirectory: Bool { self.options.lock.isStale(for: self.directory) }
 
-    public var locks: Locks { Locks(directory: self.directory, settings: self.topology.security) }
+    public var locks: ClusterSecuritySetup { ClusterSecuritySetup(directory: self.directory, settings: self.topology.security) }
 
     public func prepareDirectory() throws(ClusterError) {
         self.warnOfChangedSecurity()
         do throws(FileError) {
             let admission = self.options.admission
-            if admission.beginsAnew {
+            if admission.startsFresh {
                 // A cluster also starts empty when its tables or its nodes' data are gone.
                 try self.directory.discardData(keepingBackups: !self.options.start.isFresh)
             }
-            try self.saveCharter()
+            try self.saveMembership()
             for node in admission.discarded {
                 try self.directory.discard(self.directory.nodeDirectory(node))
             }
@@ -53,12 +53,12 @@ import Topology
             throw ClusterError(error.description, hint: "")
         }
         try self.locks.prepare()
-        self.keyKeepers = self.locks.keepers
+        self.keyFileGuards = self.locks.keyFileMonitors
     }
 
     /// Warns when a start changes the security settings of existing data.
     private func warnOfChangedSecurity() {
-        guard !self.options.admission.beginsAnew,
+        guard !self.options.admission.startsFresh,
             let former = try? Topology.load(
                 nameOrPath: self.directory.topologyFile,
                 defaultName: self.options.cluster
@@ -70,22 +70,22 @@ import Topology
         )
     }
 
-    public func saveCharter() throws(FileError) {
-        let (bytes, path) = (self.membership.charterText, self.directory.charterFile)
-        guard self.topology.durability == .disk else { return try self.keep(bytes, at: path) }
-        try Files.keep(bytes, in: path)
+    public func saveMembership() throws(FileError) {
+        let (bytes, path) = (self.membership.recordText, self.directory.membershipFile)
+        guard self.topology.durability == .disk else { return try self.writeIfChanged(bytes, at: path) }
+        try Files.writeDurably(bytes, to: path)
     }
 
     /// Restores the files that a process reads when it starts or reloads.
     public func prepareFiles(of node: NodeProcess? = nil) throws(ClusterError) {
-        guard !self.hasLostDirectory else { throw self.lossOfDirectory }
-        for place in self.keyKeepers.indices {
-            guard let news = self.keyKeepers[place].keep() else { continue }
-            self.log.add(.init(at: self.loop.now, kind: .node, text: self.style.red(news)))
+        guard !self.hasLostDirectory else { throw self.directoryLostError }
+        for index in self.keyFileGuards.indices {
+            guard let update = self.keyFileGuards[index].restoreIfDeleted() else { continue }
+            self.log.add(.init(at: self.loop.now, kind: .node, text: self.style.red(update)))
         }
         do throws(FileError) {
-            try self.saveCharter()
-            try self.keep(self.membership.fileText, at: self.directory.topologyFile)
+            try self.saveMembership()
+            try self.writeIfChanged(self.membership.fileText, at: self.directory.topologyFile)
             if let node { try Files.createDirectory(self.directory.nodeDirectory(node.name)) }
         } catch {
             throw ClusterError(error)
@@ -93,14 +93,14 @@ import Topology
     }
 
     /// Writes a file only if it differs, so that an unchanged file needs no free space.
-    public func keep(_ bytes: [UInt8], at path: String) throws(FileError) {
+    public func writeIfChanged(_ bytes: [UInt8], at path: String) throws(FileError) {
         guard Files.size(path) != bytes.count || (try? Files.read(path)) != bytes else { return }
         try Files.write(bytes, to: path)
     }
 
     /// Returns the store for the resources that users define through other AWS services.
-    public func makeShelf() -> ServiceShelf {
-        ServiceShelf(
+    public func makeServiceStore() -> ServiceStateStore {
+        ServiceStateStore(
             folder: self.directory.services,
             isSynced: self.topology.durability == .disk,
             isOurs: { !self.hasLostDirectory },
@@ -111,10 +111,10 @@ import Topology
         )
     }
 
-    var lossOfDirectory: ClusterError {
+    var directoryLostError: ClusterError {
         ClusterError(
             "\(self.directory.path) was deleted, moved or replaced, so the cluster is stopping",
-            hint: "Start it again: \(self.options.start.line(without: StartCommand.aboutData))"
+            hint: "Start it again: \(self.options.start.line(without: StartCommand.dataResetOptions))"
         )
     }
 }

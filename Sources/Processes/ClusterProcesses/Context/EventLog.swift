@@ -6,7 +6,7 @@ public import Dashboard
     public struct Event: Sendable {
         /// When the event happened, on the loop's clock.
         public var at: UInt64
-        public var kind: FilmEvent.Kind
+        public var kind: TimelineEvent.Kind
         public var text: String
         /// The name of the fault that the event belongs to.
         public var fault: String?
@@ -21,8 +21,8 @@ public import Dashboard
 
     public func add(_ event: Event) {
         self.observer(event)
-        let place = self.events.lastIndex { $0.at <= event.at }.map { $0 + 1 } ?? 0
-        self.events.insert(event, at: place)
+        let index = self.events.lastIndex { $0.at <= event.at }.map { $0 + 1 } ?? 0
+        self.events.insert(event, at: index)
         if self.events.count > Self.eventsMax { self.events.removeFirst() }
         self.print(event.text)
     }

@@ -8,12 +8,12 @@ public import Topology
     public private(set) var file: Topology
     public internal(set) var fileText: [UInt8] = []
     /// The members, as stored on disk.
-    public private(set) var charter: Charter {
-        didSet { self.charterText = Array(self.charter.text.utf8) }
+    public private(set) var record: ClusterMembership {
+        didSet { self.recordText = Array(self.record.text.utf8) }
     }
-    /// The bytes of the charter's file, which is checked against them every second.
-    private(set) var charterText: [UInt8]
-    /// The file's settings for the charter's members.
+    /// The expected bytes of the membership file, which is checked against them every second.
+    private(set) var recordText: [UInt8]
+    /// The topology file's settings for the recorded members.
     ///
     /// A removed node or region keeps its position, so an index stays valid across an `await`.
     public private(set) var topology: Topology
@@ -21,26 +21,27 @@ public import Topology
     /// Counts the changes that running processes must reload.
     public private(set) var revision = 0
     /// Serializes membership changes, upgrade steps, snapshots and disk wipes.
-    public let changeTurn = Turnstile()
+    public let changeLock = AsyncMutex()
 
-    init(_ file: Topology, _ charter: Charter, _ ports: ClusterPorts) {
-        (self.file, self.charter, self.ports) = (file, charter, ports)
-        self.charterText = Array(charter.text.utf8)
-        self.topology = file.numbered(by: charter)
+    init(_ file: Topology, _ record: ClusterMembership, _ ports: ClusterPorts) {
+        (self.file, self.record, self.ports) = (file, record, ports)
+        self.recordText = Array(record.text.utf8)
+        self.topology = file.applying(record)
     }
 
-    /// Switches to a later charter that is already on disk, and optionally to another file.
+    /// Switches to a later membership that is already on disk, and optionally to another topology
+    /// file.
     public func advance(
-        to charter: Charter,
+        to membership: ClusterMembership,
         file: (topology: Topology, text: [UInt8])?,
         ports: ClusterPorts
     ) {
         if let file { (self.file, self.fileText) = file }
-        (self.charter, self.ports) = (charter, ports)
-        self.topology = self.file.numbered(by: charter)
+        (self.record, self.ports) = (membership, ports)
+        self.topology = self.file.applying(membership)
         self.revision += 1
     }
 
     /// Records that a region has served, so that none of its nodes bootstraps it again.
-    public func settle(_ region: String) { self.charter.settle(region) }
+    public func markBootstrapped(_ region: String) { self.record.markEstablished(region) }
 }

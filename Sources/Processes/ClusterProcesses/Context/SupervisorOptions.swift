@@ -8,14 +8,14 @@ public import Tracing
 public struct SupervisorOptions: Sendable {
     public var cluster: String
     /// The membership under which the stored data continues, or a new cluster begins.
-    public var admission: Admission
+    public var admission: StartupPlan
     /// The lock on the cluster's directory.
     public var lock: DirectoryLock
     /// The command line of this start.
     public var start: StartCommand
     public var portOffset: Int
     /// This binary, which the gateway runs too, and the nodes until they are upgraded.
-    public var program = Program.ownPath
+    public var program = AtollBinary.ownPath
     /// Where the history is recorded, as an absolute path.
     public var recording: Recording?
     /// The address on which clients can connect.
@@ -33,14 +33,14 @@ public struct SupervisorOptions: Sendable {
     /// Whether `--immediate` overrides the topology file.
     public var isImmediate = false
     /// The options that `atoll local` passes on to the gateway; empty for any other start.
-    public var localWords: [String] = []
+    public var localArguments: [String] = []
     /// How long a process has to exit before it is killed.
     public var graceMilliseconds: UInt64 = 5_000
     public var readyMilliseconds: UInt64 = 60_000
 
     public init(
         cluster: String,
-        admission: Admission,
+        admission: StartupPlan,
         lock: DirectoryLock,
         start: StartCommand,
         portOffset: Int

@@ -15,7 +15,7 @@ public import ControlAPI
     }
 
     /// Adopts a new plan, and returns the processes that it drops.
-    public func follow(_ plan: DaxPlan) -> [DaxProcess] {
+    public func applyPlan(_ plan: DaxPlan) -> [DaxProcess] {
         guard plan != self.plan else { return [] }
         let former = self.nodes
         self.plan = plan
@@ -36,9 +36,9 @@ public import ControlAPI
     }
 
     /// Whether a node has loaded the current plan and follows the primary.
-    public func serves(_ node: DaxProcess) -> Bool {
+    public func isServing(_ node: DaxProcess) -> Bool {
         node.revision == self.revision && node.primary != nil
-            && node.primary == self.primary?.node.place
+            && node.primary == self.primary?.node.index
     }
 
     public var status: DaxClusterStatus {
@@ -47,8 +47,8 @@ public import ControlAPI
         return status
     }
 
-    public var state: ClusterState.Cache {
-        ClusterState.Cache(
+    public var state: ClusterState.DaxCluster {
+        ClusterState.DaxCluster(
             name: self.plan.name,
             region: self.plan.region,
             port: self.plan.port,

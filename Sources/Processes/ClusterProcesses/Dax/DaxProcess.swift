@@ -19,12 +19,12 @@ public import Primitives
     /// The number of unexpected exits and failed starts.
     public private(set) var failures = 0
     /// The earliest time of the next start, on the loop's clock.
-    public private(set) var restsUntil: UInt64 = 0
+    public private(set) var backoffUntil: UInt64 = 0
     /// The revision of the cluster's plan that the process has loaded.
     public var revision = 0
     private var child: ChildProcess?
     private var isKilled = false
-    private var hasAnswered = false
+    private var hasResponded = false
     private var startedAt: UInt64 = 0
     private var policy = RestartPolicy()
 
@@ -34,14 +34,14 @@ public import Primitives
     public var port: UInt16 { self.node.port }
     public var pid: Int32? { self.child?.pid }
     /// Whether the process is running and not frozen, and should therefore respond.
-    public var answers: Bool { self.child != nil && !self.isStopped && !self.isKilled }
+    public var shouldRespond: Bool { self.child != nil && !self.isStopped && !self.isKilled }
     /// The position of the primary that this node follows, which may be its own.
     public var primary: Int? { self.status?.primary }
 
     public var state: String {
         guard self.child != nil, !self.isKilled else { return "dead" }
         guard !self.isStopped else { return "frozen" }
-        guard self.status != nil || !self.hasAnswered else { return "silent" }
+        guard self.status != nil || !self.hasResponded else { return "silent" }
         return self.primary == nil ? "starting" : "ready"
     }
 
@@ -52,30 +52,30 @@ public import Primitives
         onExit: @escaping (_ wasKilled: Bool) -> Void
     ) throws(LoopError) {
         precondition(self.child == nil, "\(self.name) runs already")
-        (self.startedAt, self.hasAnswered, self.isKilled) = (loop.now, false, false)
+        (self.startedAt, self.hasResponded, self.isKilled) = (loop.now, false, false)
         self.child = try loop.spawn(command) { status, signal in
             (self.child, self.status, self.isStopped) = (nil, nil, false)
-            self.lastExit = ChildProcess.end(status: status, signal: signal)
+            self.lastExit = ChildProcess.exitDescription(status: status, signal: signal)
             onExit(self.isKilled)
         }
     }
 
     /// Records a crash or a failed start, and returns the backoff before the next start.
-    public func fail(_ reason: String, at now: UInt64) -> Nanoseconds {
-        let pause = self.policy.ended(after: now - self.startedAt)
-        (self.lastExit, self.restsUntil, self.startedAt) = (reason, now + pause, now)
+    public func recordFailure(_ reason: String, at now: UInt64) -> Nanoseconds {
+        let pause = self.policy.recordExit(after: now - self.startedAt)
+        (self.lastExit, self.backoffUntil, self.startedAt) = (reason, now + pause, now)
         self.failures += 1
         return pause
     }
 
     /// Cancels the backoff before the next start.
-    public func wake() { self.restsUntil = 0 }
+    public func cancelBackoff() { self.backoffUntil = 0 }
 
     /// Stores the response of the process `pid`, unless it has exited or been frozen since.
-    public func hear(_ status: DaxNodeAPI.Status?, of pid: Int32?) {
-        guard pid == self.pid, self.answers else { return }
+    public func recordStatus(_ status: DaxNodeAPI.Status?, of pid: Int32?) {
+        guard pid == self.pid, self.shouldRespond else { return }
         self.status = status
-        self.hasAnswered = self.hasAnswered || status != nil
+        self.hasResponded = self.hasResponded || status != nil
     }
 
     /// Sends SIGKILL, without waiting for the exit.
@@ -87,7 +87,7 @@ public import Primitives
     }
 
     /// Whether the process was killed and has not exited yet.
-    public var isEnding: Bool { self.child != nil && self.isKilled }
+    public var isExiting: Bool { self.child != nil && self.isKilled }
 
     /// Freezes or resumes the process.
     public func setStopped(_ isStopped: Bool) {

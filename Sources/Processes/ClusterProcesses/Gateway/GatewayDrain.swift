@@ -13,18 +13,18 @@ import EventLoop
         (self.node, self.processes) = (node, processes)
     }
 
-    /// The drain timeout, which exceeds the eight seconds in which a node answers any request.
-    private static let patience: UInt64 = 10_000_000_000
+    /// The drain timeout, which exceeds the eight seconds in which a node responds to any request.
+    private static let timeout: UInt64 = 10_000_000_000
 
     /// Drains the node for `span` milliseconds, and waits for its in-flight requests to finish.
     ///
     /// - Returns: false on a timeout, or if no other node of its region serves.
     public func begin(forMilliseconds span: UInt64) async -> Bool {
-        let deadline = self.cluster.loop.now + Self.patience
+        let deadline = self.cluster.loop.now + Self.timeout
         while self.cluster.loop.now < deadline {
-            if let answer = await self.order(span) {
-                if answer.used { return false }
-                if answer.asked == 0 { return true }
+            if let response = await self.requestDrain(milliseconds: span) {
+                if response.used { return false }
+                if response.asked == 0 { return true }
             }
             await self.cluster.loop.sleep(milliseconds: 10)
         }
@@ -35,17 +35,17 @@ import EventLoop
     ///
     /// - Returns: whether the gateway considers it healthy.
     @discardableResult
-    public func end() async -> Bool { await self.order(0)?.health == "healthy" }
+    public func end() async -> Bool { await self.requestDrain(milliseconds: 0)?.health == "healthy" }
 
     /// Ends the drain and waits until the node is healthy, so that the next one can be drained.
     public func endWhenHealthy() async {
-        let deadline = self.cluster.loop.now + Self.patience
+        let deadline = self.cluster.loop.now + Self.timeout
         while await !self.end(), self.cluster.loop.now < deadline {
             await self.cluster.loop.sleep(milliseconds: 10)
         }
     }
 
-    private func order(_ span: UInt64) async -> GatewayAPI.Drain? {
+    private func requestDrain(milliseconds span: UInt64) async -> GatewayAPI.Drain? {
         let request = NodeAPI.DrainRequest { ($0.node, $0.ms) = (self.node, span) }
         return await self.cluster.http.call(
             GatewayAPI.drain,

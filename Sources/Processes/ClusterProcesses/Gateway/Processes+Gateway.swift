@@ -10,14 +10,14 @@ import Topology
 
 /// Starts the gateway with the active faults, and logs its exits and restarts.
 extension Processes {
-    func makeGatewayKeeper() -> GatewayKeeper {
-        GatewayKeeper(
+    func makeGatewayManager() -> GatewayProcessManager {
+        GatewayProcessManager(
             port: self.cluster.ports.gateway,
             on: self.cluster.loop,
             launch: { [unowned self] (onExit) throws(ClusterError) in
                 try self.launchGateway(onExit)
             },
-            tell: { [unowned self] in self.tell($0) }
+            onEvent: { [unowned self] in self.logGatewayEvent($0) }
         )
     }
 
@@ -32,11 +32,11 @@ extension Processes {
             var arguments = [
                 "gateway", "--topology", self.cluster.directory.topologyFile, "--port-offset",
                 "\(self.cluster.options.portOffset)", "--die-with-parent", "--charter",
-                self.cluster.directory.charterFile,
+                self.cluster.directory.membershipFile,
             ]
-            self.briefing.gatewayRevision = self.cluster.revision
-            arguments += self.cluster.options.traces?.gatewayWords ?? []
-            if self.cluster.topology.security.hasDoor {
+            self.reloader.gatewayRevision = self.cluster.revision
+            arguments += self.cluster.options.traces?.gatewayArguments ?? []
+            if self.cluster.topology.security.inspectsRequests {
                 arguments += [
                     "--keys", self.cluster.directory.keysFile, "--audit",
                     self.cluster.directory.auditFile,
@@ -46,19 +46,19 @@ extension Processes {
             let address = self.cluster.options.address
             if !address.isLoopback { arguments += ["--listen", address.text] }
             if self.cluster.options.recording != nil, self.gateway.historyFailure == nil {
-                arguments += self.recordingWords
+                arguments += self.recordingArguments
             }
             if let routing = self.cluster.options.routing {
                 arguments += ["--global-endpoint", routing]
             }
             if self.cluster.topology.routing != nil {
-                let json = JSONValue(encoding: self.routes.orders).serialized()
+                let json = JSONValue(encoding: self.routes.desiredRouting).serialized()
                 arguments += ["--routes", String(decoding: json, as: UTF8.self)]
             }
-            arguments += self.faultWords + self.cluster.options.localWords
+            arguments += self.faultArguments + self.cluster.options.localArguments
             let command = ChildProcess.Command(program, arguments, output: log)
             return try self.cluster.loop.spawn(command) { status, signal in
-                onExit(ChildProcess.end(status: status, signal: signal))
+                onExit(ChildProcess.exitDescription(status: status, signal: signal))
             }
         } catch {
             throw ClusterError(
@@ -69,7 +69,7 @@ extension Processes {
     }
 
     /// Faults go on the command line, so that no request is served before they apply.
-    private var faultWords: [String] {
+    private var faultArguments: [String] {
         func text(_ value: some Encodable) -> String {
             String(decoding: JSONValue(encoding: value).serialized(), as: UTF8.self)
         }
@@ -86,14 +86,14 @@ extension Processes {
         let effect = self.plan.endpoint(of: region)
         return GatewayAPI.Endpoint {
             $0.region = self.cluster.topology.regions[region].name
-            ($0.refuse, $0.silent) = (effect.refuses, effect.isSilent)
+            ($0.refuse, $0.silent) = (effect.rejects, effect.isSilent)
             $0.deliversInFlight = effect.inFlight == .deliver
             $0.error = effect.error.map { GatewayAPI.ErrorName($0) }
             ($0.latencyUs, $0.emptyRecord) = (effect.latency / 1_000, effect.hasEmptyRecord)
         }
     }
 
-    /// Makes a region's endpoint refuse connections, in place of its faults.
+    /// Makes a region's endpoint reject connections, in place of its faults.
     public func closeEndpoint(of region: String, timeoutMilliseconds timeout: UInt64 = 2_000) async
     {
         let request = GatewayAPI.Endpoint { ($0.region, $0.refuse) = (region, true) }
@@ -106,28 +106,28 @@ extension Processes {
         )
     }
 
-    private func tell(_ event: GatewayKeeper.Event) {
+    private func logGatewayEvent(_ event: GatewayProcessManager.Event) {
         switch event {
         case .ended(let end):
             var text = self.cluster.style.red("the gateway exited: \(end.how)")
             if end.inARow > 1 { text += ", \(end.inARow) times in a row" }
-            let pause = end.pause == 0 ? "now" : "in \(Figures.duration(end.pause))"
-            self.cluster.note(
-                text + "; restarting \(pause)" + self.tail(self.cluster.directory.gatewayLog)
+            let pause = end.pause == 0 ? "now" : "in \(DisplayFormat.duration(end.pause))"
+            self.cluster.logEvent(
+                text + "; restarting \(pause)" + self.logTail(self.cluster.directory.gatewayLog)
             )
         case .cannotStart(let error):
-            self.cluster.note(self.cluster.style.red(error.message) + "\n  " + error.hint, .gateway)
+            self.cluster.logEvent(self.cluster.style.red(error.message) + "\n  " + error.hint, .gateway)
         case .servesAgain(let elapsed, let end):
-            self.cluster.note("the gateway is back after \(Figures.duration(elapsed))", .gateway)
+            self.cluster.logEvent("the gateway is back after \(DisplayFormat.duration(elapsed))", .gateway)
             MainLoop.start {
-                await self.remark(
-                    "note",
-                    "the gateway exited (\(end.how)) and was restarted; requests in flight have "
+                await self.annotateHistory(
+                    kind: "note",
+                    text: "the gateway exited (\(end.how)) and was restarted; requests in flight have "
                         + "unknown outcomes"
                 )
             }
         case .historyEnded(let reason):
-            self.cluster.note(
+            self.cluster.logEvent(
                 self.cluster.style.red("history recording stopped: ")
                     + "\(reason); requests are still served"
             )

@@ -2,23 +2,23 @@ public import ControlAPI
 import Topology
 
 /// Detects real network partitions between reachable hosts, which no injected fault explains.
-extension HostDesk {
+extension RemoteHostController {
     /// The uptime below which a node's peers may not have connected to it yet.
     private static let diallingMilliseconds: UInt64 = 5_000
 
-    /// Returns one entry for each disconnected pair of hosts; `answers` is indexed by node.
-    public func cuts(among nodes: [NodeProcess], _ answers: [NodeAPI.Status?]) -> [ClusterStatus
+    /// Returns one entry for each disconnected pair of hosts; the statuses are indexed by node.
+    public func networkPartitions(among nodes: [NodeProcess], statuses responses: [NodeAPI.Status?]) -> [ClusterStatus
         .Cut]
     {
         // A node whose disk rejects writes disconnects from its peers deliberately.
-        let settled = zip(nodes, answers).filter { _, answer in
-            answer?.uptimeMs ?? 0 > Self.diallingMilliseconds && answer?.disk == "ok"
+        let settled = zip(nodes, responses).filter { _, response in
+            response?.uptimeMs ?? 0 > Self.diallingMilliseconds && response?.disk == "ok"
         }
         let byName = Dictionary(settled.map { ($0.0.name, $0.0) }) { $1 }
         var cuts: [ClusterStatus.Cut] = []
         var seen: Set<[String?]> = []
-        for (source, answer) in settled {
-            for name in answer?.unreached ?? [] {
+        for (source, response) in settled {
+            for name in response?.unreached ?? [] {
                 guard let target = byName[name],
                     seen.insert([source.node.host, target.node.host]).inserted
                 else { continue }

@@ -3,18 +3,18 @@ public import Dashboard
 import EventLoop
 
 /// Reports the state of the hosts and their clocks.
-extension HostDesk {
+extension RemoteHostController {
     /// Returns one entry per host, in topology order.
     public func status(_ nodes: [NodeProcess]) -> [HostStatus] {
         let now = self.loop.now
         return self.hosts.map { host in
-            let (links, clock) = (self.links.filter { $0.host == host }, self.timeOfDay(on: host))
-            let trip = links.filter { $0.contact == .heard }.compactMap(\.roundTrip).min()
+            let (links, clock) = (self.links.filter { $0.host == host }, self.wallClockOffset(on: host))
+            let trip = links.filter { $0.contact == .reachable }.compactMap(\.roundTrip).min()
             let agents = links.map { link in
-                let silence = link.heardAt.map { (now - $0) / 1_000_000 }
+                let silence = link.lastResponseAt.map { (now - $0) / 1_000_000 }
                 return HostStatus.Agent {
                     ($0.node, $0.port) = (nodes[link.node].name, link.port)
-                    ($0.trouble, $0.heardAgoMs) = (link.trouble, silence)
+                    ($0.trouble, $0.heardAgoMs) = (link.contactError, silence)
                 }
             }
             return HostStatus {
@@ -33,18 +33,18 @@ extension HostDesk {
     }
 
     /// Returns the clock offsets of regions and hosts for one timeline sample.
-    public func clocks(of film: Film, _ nodes: [NodeProcess]) -> Moment.Clocks {
-        let clocks = film.regions.map { self.clock(of: $0.name, nodes) }
+    public func clocks(of timeline: ClusterTimeline, _ nodes: [NodeProcess]) -> TimelineSample.Clocks {
+        let clocks = timeline.regions.map { self.clock(of: $0.name, nodes) }
         // The loop's clock can be years from theirs, and only their differences matter.
         let origin = ClockOffset(clocks.compactMap { $0 }.first?.nanoseconds ?? 0, error: 0)
-        return Moment.Clocks(
-            regions: clocks.map { $0.map { ($0 - origin).filmed } },
-            hosts: self.hosts.map { self.timeOfDay(on: $0)?.filmed }
+        return TimelineSample.Clocks(
+            regions: clocks.map { $0.map { ($0 - origin).timelineOffset } },
+            hosts: self.hosts.map { self.wallClockOffset(on: $0)?.timelineOffset }
         )
     }
 
     /// Returns a host's wall-clock offset, from the most precise reading among its agents.
-    private func timeOfDay(on host: String) -> ClockOffset? {
+    private func wallClockOffset(on host: String) -> ClockOffset? {
         self.links.filter { $0.host == host }.compactMap { $0.wall.offset(now: self.loop.now) }
             .min { $0.error < $1.error }
     }
@@ -58,7 +58,7 @@ extension HostDesk {
 
 extension ClockOffset {
     /// The offset in microseconds, with the rounding loss added to the error.
-    fileprivate var filmed: Moment.Clocks.Offset {
+    fileprivate var timelineOffset: TimelineSample.Clocks.Offset {
         .init(ahead: Int(self.nanoseconds / 1_000), error: Int(self.error / 1_000) + 2)
     }
 
@@ -66,7 +66,7 @@ extension ClockOffset {
 
 extension NodeProcess {
     /// Converts an instant on this node's monotonic clock to the supervisor's.
-    public func onOwnClock(_ instant: UInt64) -> UInt64 {
+    public func toSupervisorClock(_ instant: UInt64) -> UInt64 {
         let ahead = self.agent?.clock.offset(now: 0)?.nanoseconds ?? 0
         return UInt64(clamping: Int128(instant) - Int128(ahead))
     }

@@ -26,20 +26,20 @@ public import Topology
     /// Whether the disk was erased and no process has run on it since.
     public private(set) var isErased = false
     /// Whether the disk was erased and the node has not yet been seen to be fully rebuilt.
-    public var lacksCopies = false { didSet { if self.lacksCopies { self.refill = RefillMark() } } }
-    public var refill = RefillMark()
+    public var needsRebuild = false { didSet { if self.needsRebuild { self.rebuildWatermark = RebuildWatermark() } } }
+    public var rebuildWatermark = RebuildWatermark()
     /// The state of the node's replicas at the latest poll; nil if it did not respond.
-    public var filling: RebuildProgress?
-    public var lookedAt: UInt64 = 0
+    public var rebuildProgress: RebuildProgress?
+    public var polledAt: UInt64 = 0
     /// A description of how the last process exited.
     public private(set) var lastExit: String?
     /// When the last process exited, which also reset its counters.
     public private(set) var endedAt: UInt64?
     /// Whether the last process exited because its data is corrupt.
-    public private(set) var isDamaged = false
+    public private(set) var hasCorruptData = false
     public private(set) var startedAt: UInt64 = 0
     /// Why the disk rejects writes, which keeps the node from becoming ready.
-    public var stall: String?
+    public var diskError: String?
     /// The offset in the node's log at which the last process started.
     var logStart = 0
     /// The membership revision that the process has loaded.
@@ -49,7 +49,7 @@ public import Topology
     /// The connection to the node's agent; nil unless the node runs on another host.
     public var agent: AgentLink?
     /// The remote process, as its agent last reported it.
-    private(set) var farProcess: AgentReport.Process?
+    private(set) var remoteProcess: AgentReport.Process?
     /// Whether the agent has been sent a start and has not reported a process since.
     var isAwaited = false
     /// A heal has released the node, and will start it when its old process has exited.
@@ -61,7 +61,7 @@ public import Topology
     /// Whether the current process has ever confirmed all of its settings.
     public var hasSettings = false
     /// Whether the process runs a binary from before disk faults, trigger rules and finer pauses.
-    public var lacksAimedFaults = false
+    public var lacksTargetedFaults = false
     private var child: ChildProcess?
     private var exitWaiters: [CheckedContinuation<Void, Never>] = []
 
@@ -75,24 +75,24 @@ public import Topology
     public var isGone: Bool { self.node.isGone }
     public var name: String { self.node.name }
     /// The process ID, on this machine or on the node's host.
-    public var pid: Int32? { self.child?.pid ?? self.farProcess?.pid }
+    public var pid: Int32? { self.child?.pid ?? self.remoteProcess?.pid }
     /// The ID of a local process; nil for a remote one, whose ID is not valid on this machine.
     public var localPid: Int32? { self.child?.pid }
     /// Whether the process is running, not frozen and reachable, and should therefore respond.
-    public var answers: Bool { self.pid != nil && !self.isStopped && self.agent?.trouble == nil }
+    public var shouldRespond: Bool { self.pid != nil && !self.isStopped && self.agent?.contactError == nil }
     /// Whether the process runs and is not being stopped.
-    public var takesRequests: Bool { self.answers && self.condition != .stopping && !self.isDown }
+    public var acceptsRequests: Bool { self.shouldRespond && self.condition != .stopping && !self.isDown }
     /// Whether the process has also opened its port.
     public var isListening: Bool {
-        self.takesRequests && (self.hasSettings || self.condition == .ready)
+        self.acceptsRequests && (self.hasSettings || self.condition == .ready)
     }
     public var runsOrWillStart: Bool { self.pid != nil || self.isDueToStart }
     /// Whether the node's state is unknown, because its agent is unreachable but may be running.
     public var isOutOfReach: Bool {
-        self.agent.map { $0.trouble != nil && $0.contact != .gone } ?? false
+        self.agent.map { $0.contactError != nil && $0.contact != .gone } ?? false
     }
     /// Whether the node is not running, or its agent is about to kill it.
-    public var isDown: Bool { self.pid == nil || self.agent?.wish == .dead }
+    public var isDown: Bool { self.pid == nil || self.agent?.desiredState == .dead }
 
     /// Starts a process; `onExit` is called only for an unexpected exit.
     public func start(
@@ -101,16 +101,16 @@ public import Topology
         onExit: @escaping (NodeProcess) -> Void
     ) throws(LoopError) {
         precondition(self.child == nil, "\(self.name) runs already")
-        self.begin(at: loop.now)
+        self.resetForStart(at: loop.now)
         self.child = try loop.spawn(command) { status, signal in
             // Kill the functions in the node's process group, or their work would run twice.
             if let pid = self.pid { _ = Glibc.kill(-pid, SIGKILL) }
             self.child = nil
             self.endedAt = loop.now
             self.isStopped = false
-            self.isDamaged = signal == 0 && status == Int64(ExitCode.damagedData)
-            let end = ChildProcess.end(status: status, signal: signal)
-            self.lastExit = self.isDamaged ? "its data is corrupt" : end
+            self.hasCorruptData = signal == 0 && status == Int64(ExitCode.corruptData)
+            let end = ChildProcess.exitDescription(status: status, signal: signal)
+            self.lastExit = self.hasCorruptData ? "its data is corrupt" : end
             let wasExpected = self.condition == .stopping
             self.condition = .dead
             let waiters = self.exitWaiters
@@ -120,36 +120,36 @@ public import Topology
         }
     }
 
-    private func begin(at now: UInt64) {
+    private func resetForStart(at now: UInt64) {
         self.condition = .starting
         self.isErased = false
         self.isNew = false
         self.startedAt = now
         self.lastExit = nil
-        self.isDamaged = false
-        self.stall = nil
+        self.hasCorruptData = false
+        self.diskError = nil
         self.confirmedSettings = [:]
-        self.lacksAimedFaults = false
+        self.lacksTargetedFaults = false
         self.hasSettings = false
     }
 
     /// Updates the state from the agent's report, which is nil if the agent is not running.
-    public func follow(_ report: AgentReport?, at now: UInt64) {
+    public func applyReport(_ report: AgentReport?, at now: UInt64) {
         let process = report?.nodeProcess
-        if process?.id != self.farProcess?.id {
-            if self.farProcess != nil {
+        if process?.id != self.remoteProcess?.id {
+            if self.remoteProcess != nil {
                 self.endedAt = now
             } else if let report, let resumedAt = report.resumedAtNs, self.endedAt == nil {
                 // The previous process exited before this supervisor attached.
                 self.endedAt = now - min(now, report.clockNs - min(report.clockNs, resumedAt))
             }
             self.condition = .dead
-            if process != nil { self.begin(at: now) }
+            if process != nil { self.resetForStart(at: now) }
         }
-        self.farProcess = process
+        self.remoteProcess = process
         self.isStopped = process?.isFrozen ?? false
         guard process == nil else { return self.isAwaited = false }
-        self.isDamaged = report?.isDamaged ?? false
+        self.hasCorruptData = report?.isDamaged ?? false
         self.lastExit = report == nil ? "its agent is not running" : report?.absence
     }
 
@@ -158,25 +158,25 @@ public import Topology
         var state = NodeState(phase: self.condition.rawValue, report: report)
         state.isRunning = self.pid != nil || self.isOutOfReach
         state.isFrozen = self.isStopped && !self.isOutOfReach
-        state.isRefilled = !self.lacksCopies
-        state.filling = self.filling
+        state.isRebuilt = !self.needsRebuild
+        state.rebuildProgress = self.rebuildProgress
         return state
     }
 
     /// Instructions for bringing the node back, for the message that reports its exit.
-    public var wayBack: String {
+    public var recoveryHint: String {
         if self.agent?.contact == .gone { return "start the agent on \(self.agent?.host ?? "?")" }
-        return self.isDamaged
+        return self.hasCorruptData
             ? "wipe it and rebuild it from the other replicas: atoll fault restart \(self.name) "
                 + "--wipe"
             : "restart it: atoll fault restart \(self.name)"
     }
 
     /// Records that the node's disk was erased.
-    public func erased() {
+    public func markErased() {
         self.isErased = true
         self.isEmpty = true
-        self.lacksCopies = true
+        self.needsRebuild = true
     }
 
     /// Sends a signal; false when there is no process.
@@ -189,24 +189,24 @@ public import Topology
     func closeInput() { self.child?.closeInput() }
 
     /// Returns once the process has exited, or the request to its agent has failed.
-    public func exited() async {
-        await self.agent?.tell()
+    public func waitForExit() async {
+        await self.agent?.sendCommand()
         guard self.child != nil else { return }
         await withCheckedContinuation { self.exitWaiters.append($0) }
     }
 
-    /// Returns once a local process that was told to exit is gone.
-    public func awaitPendingExit() async { if self.condition == .stopping { await self.exited() } }
+    /// Waits for a local process that is already stopping to exit.
+    public func awaitPendingExit() async { if self.condition == .stopping { await self.waitForExit() } }
 
     /// Kills the process and returns once it is gone.
     public func kill() async {
         self.sendKill()
-        await self.exited()
+        await self.waitForExit()
     }
 
-    /// Starts killing the process; ``exited()`` waits for the exit.
+    /// Starts killing the process; ``waitForExit()`` waits for the exit.
     public func sendKill() {
-        self.agent?.wish = .dead
+        self.agent?.desiredState = .dead
         guard self.child != nil else { return }
         self.condition = .stopping
         self.signal(SIGKILL)
@@ -215,7 +215,7 @@ public import Topology
     /// Freezes or resumes the process; an agent applies this with its next request.
     public func setStopped(_ isStopped: Bool) {
         if let agent = self.agent {
-            if agent.wish != .dead { agent.wish = isStopped ? .frozen : .running }
+            if agent.desiredState != .dead { agent.desiredState = isStopped ? .frozen : .running }
             return
         }
         guard self.isStopped != isStopped else { return }

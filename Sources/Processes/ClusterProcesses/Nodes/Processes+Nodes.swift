@@ -32,40 +32,40 @@ extension Processes {
                 "node", "--topology", self.cluster.directory.topologyFile, "--node", node.name,
                 "--data",
                 self.cluster.directory.dataDirectory(node.name), "--cluster",
-                self.cluster.charter.cluster,
-                "--charter", self.cluster.directory.charterFile, "--port-offset",
+                self.cluster.membershipRecord.cluster,
+                "--charter", self.cluster.directory.membershipFile, "--port-offset",
                 "\(self.cluster.options.portOffset)", "--die-with-parent",
                 "--functions", self.cluster.directory.functions,
             ]
-            arguments += ["--last-start", "\(self.starts.last(of: node.name))"]
+            arguments += ["--last-start", "\(self.starts.lastStartNumber(of: node.name))"]
             if let delay = self.cluster.options.replication {
                 arguments += ["--replication", delay.text]
             }
-            if !self.cluster.charter.isSettled(node.region) || node.isNew {
+            if !self.cluster.membershipRecord.isEstablished(node.region) || node.isNew {
                 arguments.append("--bootstrap")
             }
             if chosen.formats.newest >= Formats.capacityAndTraces {
-                arguments += self.cluster.options.traces?.nodeWords ?? []
+                arguments += self.cluster.options.traces?.nodeArguments ?? []
             }
             // Upgrades reject a binary that does not know this option.
             if self.cluster.options.isImmediate { arguments.append("--immediate") }
             if isTogether { arguments.append("--together") }
             if chosen.formats.newest >= Formats.backups {
-                arguments += ["--vault", self.cluster.directory.vault]
+                arguments += ["--vault", self.cluster.directory.backupStore]
             }
-            if let time = self.cluster.options.time, chosen.formats.newest >= Formats.longRules {
+            if let time = self.cluster.options.time, chosen.formats.newest >= Formats.longTimeouts {
                 arguments += ["--time", time.text]
             }
             if chosen.formats.newest >= Formats.recordSections {
                 arguments += ["--gateway-format", "\(Formats.own.newest)"]
             }
             node.revision = self.cluster.revision
-            arguments += self.recordingWords + self.cluster.store.locks.nodeWords
+            arguments += self.recordingArguments + self.cluster.store.locks.nodeArguments
             self.desiredState?.nodeWillStart(node)
             try node.start(
                 ChildProcess.Command(program, arguments, output: log),
                 on: self.cluster.loop
-            ) { self.exitedUnexpectedly($0) }
+            ) { self.handleUnexpectedExit(of: $0) }
         } catch {
             throw ClusterError(
                 "cannot start \(node.name): \(error.description)",
@@ -74,33 +74,33 @@ extension Processes {
         }
     }
 
-    private func exitedUnexpectedly(_ node: NodeProcess) {
+    private func handleUnexpectedExit(of node: NodeProcess) {
         guard !self.cluster.isStopping else { return }
         // A node with corrupt data explains that in its last line.
         let reason =
-            node.isDamaged
-            ? self.ending(of: node)
-            : "\(node.lastExit ?? "?")" + self.tail(self.cluster.directory.nodeLog(node.name))
+            node.hasCorruptData
+            ? self.exitDescription(of: node)
+            : "\(node.lastExit ?? "?")" + self.logTail(self.cluster.directory.nodeLog(node.name))
         // The membership change restarts a node that is joining or leaving.
-        let fate =
-            self.cluster.standing(of: node) == .member ? "\n  it stays down; \(node.wayBack)" : ""
-        self.cluster.note(self.cluster.style.red("\(node.name) ended: ") + reason + fate, .node)
+        let outcome =
+            self.cluster.memberState(of: node) == .member ? "\n  it stays down; \(node.recoveryHint)" : ""
+        self.cluster.logEvent(self.cluster.style.red("\(node.name) ended: ") + reason + outcome, .node)
         self.saveState()
     }
 
     /// Describes how a process ended, with its last log line: `exit status 1: IO error`.
-    public func ending(of node: NodeProcess) -> String {
-        guard node.agent == nil else { return node.lastExit ?? node.agent?.trouble ?? "?" }
+    public func exitDescription(of node: NodeProcess) -> String {
+        guard node.agent == nil else { return node.lastExit ?? node.agent?.contactError ?? "?" }
         let log = self.cluster.directory.nodeLog(node.name)
-        let said = Files.lastLine(log, after: node.logStart)
-        let reason = said.map { $0.hasPrefix("atoll: ") ? String($0.dropFirst(7)) : $0 }
+        let lastLine = Files.lastLine(log, after: node.logStart)
+        let reason = lastLine.map { $0.hasPrefix("atoll: ") ? String($0.dropFirst(7)) : $0 }
         guard let how = node.lastExit else { return reason ?? "?" }
         guard !how.hasPrefix("killed"), let reason else { return how }
         return "\(how): \(reason)"
     }
 
     /// The last lines of a log, indented, each on a line of its own.
-    public func tail(_ path: String) -> String {
+    public func logTail(_ path: String) -> String {
         let text = String(decoding: Files.tail(path, limit: 4096), as: UTF8.self)
         let lines = text.split(separator: "\n").suffix(8)
         return lines.isEmpty ? "" : "\n  " + lines.joined(separator: "\n  ")
@@ -108,23 +108,23 @@ extension Processes {
 
     /// Marks the starting nodes that have become ready.
     public func refreshReadiness() async {
-        let starting = self.nodes.filter { $0.condition == .starting && $0.answers }
-        let results = await self.cluster.http.gather(
+        let starting = self.nodes.filter { $0.condition == .starting && $0.shouldRespond }
+        let results = await self.cluster.http.sendAll(
             starting.map { NodeAPI.status.request(port: $0.port, timeoutMilliseconds: 1_000) }
         )
         for (node, result) in zip(starting, results) where node.condition == .starting {
             guard let status = NodeAPI.status.response(result) else { continue }
-            node.stall = status.diskError
-            guard status.ready, node.stall == nil else { continue }
+            node.diskError = status.diskError
+            guard status.ready, node.diskError == nil else { continue }
             node.condition = .ready
             node.isEmpty = false
-            self.starts.note([node.name])
+            self.starts.recordStarts([node.name])
         }
     }
 
     /// Whether any node of a region is running and reachable.
-    public func mayAnswer(_ region: String) -> Bool {
-        self.nodes.contains { $0.region == region && $0.answers }
+    public func hasReachableNode(in region: String) -> Bool {
+        self.nodes.contains { $0.region == region && $0.shouldRespond }
     }
 
     /// Calls a route on every running node, and returns the responses by node index.
@@ -136,19 +136,19 @@ extension Processes {
         timeoutMilliseconds: UInt64 = 2_000
     ) async -> [Response?] {
         var responses = [Response?](repeating: nil, count: self.nodes.count)
-        let running = self.nodes.filter(\.answers)
+        let running = self.nodes.filter(\.shouldRespond)
         let requests = running.map {
             route.request(request, port: $0.port, timeoutMilliseconds: timeoutMilliseconds)
         }
-        for (node, result) in zip(running, await self.cluster.http.gather(requests)) {
+        for (node, result) in zip(running, await self.cluster.http.sendAll(requests)) {
             responses[node.index] = route.response(result)
         }
         return responses
     }
 
     /// Requests the status of nodes; a frozen one times out, and a dead one refuses the connection.
-    public func liveness(of nodes: [Int]) async -> [HTTPResult] {
-        await self.cluster.http.gather(
+    public func probeLiveness(of nodes: [Int]) async -> [HTTPResult] {
+        await self.cluster.http.sendAll(
             nodes.map { self.nodes[$0] }.map {
                 NodeAPI.status.request(
                     port: $0.port,
@@ -165,7 +165,7 @@ extension Processes {
         isExpected ? 400 : 3_000
     }
 
-    public static func isAnswer(_ result: HTTPResult) -> Bool {
+    public static func isResponse(_ result: HTTPResult) -> Bool {
         if case .success = result { true } else { false }
     }
 }

@@ -2,47 +2,47 @@ import DaxWire
 import EventLoop
 import Glibc
 
-/// The lists of attribute names of one cluster, in a file that all of its nodes append to.
+/// A DAX cluster's attribute name lists, in a file that all its nodes append to.
 ///
-/// A client keeps the numbers of lists while nodes come and go. The file is bounded as the lists
-/// are: a node writes only what it holds, and has not read there. Without the file a node still
-/// serves, but a later one may not know a number.
+/// Clients cache list IDs across node restarts. The file is as bounded as the lists, because a node
+/// writes only lists that it holds and has not read there. Without the file a node still serves,
+/// but a later node may not know an ID.
 final class AttributeListFile {
     let lists = AttributeLists()
     private let file: AppendFile?
-    /// The end of the last whole line that was read.
+    /// The end of the last complete line that was read.
     private var offset = 0
 
     init(path: String) {
         self.file = try? AppendFile(path, emptied: false)
         if self.file == nil { Self.warn("cannot open \(path)") }
         self.file?.onFailure = { Self.warn($0.description) }
-        self.catchUp()
+        self.loadNewLists()
     }
 
-    private static func warn(_ trouble: String) {
-        let line = "\(trouble): new attribute lists will be lost when this node stops\n"
+    private static func warn(_ problem: String) {
+        let line = "\(problem): new attribute lists will be lost when this node stops\n"
         _ = write(STDERR_FILENO, line, line.utf8.count)
     }
 
-    /// Learns what other nodes have written.
-    func catchUp() {
+    /// Reads the lists that other nodes have appended.
+    func loadNewLists() {
         guard let file = self.file else { return }
         let end = min(file.size, self.offset + 4 * AttributeLists.bytesMax)
         guard end > self.offset, let bytes = try? file.read(self.offset..<end),
             let last = bytes.lastIndex(of: UInt8(ascii: "\n"))
         else { return }
-        self.lists.learn(bytes[...last])
+        self.lists.load(bytes[...last])
         self.offset += last + 1
     }
 
-    /// Before a client hears of a new list.
+    /// Saves new lists, which must happen before a client receives their IDs.
     func save() {
         guard self.lists.hasUnsaved else { return }
-        self.catchUp()
-        let lines = self.lists.takeUnsaved()
+        self.loadNewLists()
+        let lines = self.lists.drainUnsaved()
         guard !lines.isEmpty else { return }
-        // The first line's end closes what a node that was killed may have left half written.
+        // The leading newline ends any partial line that a killed node left.
         self.file?.append { $0 += [UInt8(ascii: "\n")] + lines }
         self.file?.flush()
     }

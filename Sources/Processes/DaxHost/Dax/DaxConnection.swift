@@ -4,18 +4,19 @@ import DaxWire
 import DynamoAPI
 import EventLoop
 
-/// One connection of a DAX client: its requests are served one at a time, in order.
+/// A DAX client's connection, whose requests are served one at a time and in order.
 ///
-/// Clients wait for each answer. One that does not, or reads none, is held back by not being read.
-final class DaxConnection: Conversation {
+/// Clients normally wait for each response. If one pipelines requests or reads no responses, the
+/// node stops reading from it.
+final class DaxConnection: CacheProtocolHandler {
     private let server: CacheServer
     private let tcp: TCPConnection
     private var framer = DaxFramer()
-    /// What has come and has not been served.
+    /// The received bytes that have not been processed.
     private var input: [UInt8] = []
-    /// A request is not answered yet.
+    /// Whether a request is waiting for its response.
     private var isWaiting = false
-    /// Requests are being served: an answer that comes at once need not go on to the next.
+    /// Whether the serving loop is running, so that a synchronous response need not restart it.
     private var isServing = false
 
     init(_ server: CacheServer, _ tcp: TCPConnection) {
@@ -25,151 +26,155 @@ final class DaxConnection: Conversation {
 
     var heldBytes: Int { self.input.count }
 
-    func received(_ bytes: UnsafeRawBufferPointer) {
+    func handleRead(_ bytes: UnsafeRawBufferPointer) {
         if self.input.isEmpty {
             let taken = self.serve(bytes)
             if taken == bytes.count { return }
             self.input.append(contentsOf: bytes[taken...])
-            if self.isHeld { self.tcp.pauseReading() }
+            if self.isBlocked { self.tcp.pauseReading() }
         } else {
             self.input.append(contentsOf: bytes)
-            self.goOn()
+            self.processBufferedInput()
         }
     }
 
-    func drained() { self.goOn() }
+    func handleDrain() { self.processBufferedInput() }
 
-    func inputEnded() -> Bool { self.isHeld }
+    func handleEndOfInput() -> Bool { self.isBlocked }
 
-    private var isHeld: Bool {
-        self.isWaiting || self.tcp.pendingBytes > HostLimits.backlogBytesMax
+    private var isBlocked: Bool {
+        self.isWaiting || self.tcp.pendingBytes > CacheHostLimits.backlogBytesMax
     }
 
-    private func goOn() {
+    private func processBufferedInput() {
         guard !self.isServing else { return }
-        defer { if self.tcp.hasInputEnded, !self.isHeld { self.tcp.close() } }
+        defer { if self.tcp.hasInputEnded, !self.isBlocked { self.tcp.close() } }
         guard !self.input.isEmpty else { return }
         let taken = self.input.withUnsafeBytes { self.serve($0) }
         if taken == self.input.count { self.input = [] } else { self.input.removeFirst(taken) }
-        if self.isHeld, !self.input.isEmpty {
+        if self.isBlocked, !self.input.isEmpty {
             self.tcp.pauseReading()
         } else {
             self.tcp.resumeReading()
         }
     }
 
-    /// Serves whole messages for as long as it may; returns how many bytes they had.
+    /// Serves complete messages until it is blocked, and returns the bytes consumed.
     private func serve(_ bytes: UnsafeRawBufferPointer) -> Int {
         self.isServing = true
         defer { self.isServing = false }
         var taken = 0
         while taken < bytes.count, self.tcp.isOpen {
-            // What the kernel takes at once is not followed by `drained`.
-            if self.tcp.pendingBytes > HostLimits.backlogBytesMax { self.tcp.flush() }
-            guard !self.isHeld else { break }
+            // Flush first: no drain event follows bytes that the kernel accepts at once.
+            if self.tcp.pendingBytes > CacheHostLimits.backlogBytesMax { self.tcp.flush() }
+            guard !self.isBlocked else { break }
             let rest = UnsafeRawBufferPointer(rebasing: bytes[taken...])
             do {
                 switch try self.framer.next(in: rest) {
                 case nil: return taken
-                case .unanswered(let length): taken += length
+                case .oneWay(let length): taken += length
                 case .request(let length):
                     taken += length
                     self.isWaiting = true
-                    self.begin(UnsafeRawBufferPointer(rebasing: rest[..<length]))
+                    self.decodeAndExecute(UnsafeRawBufferPointer(rebasing: rest[..<length]))
                 }
             } catch {
-                self.tcp.write(DaxAnswer.failure(error))
-                self.tcp.closeGently()
+                self.tcp.write(DaxResponse.failure(error))
+                self.tcp.closeGracefully()
                 return bytes.count
             }
         }
         return taken
     }
 
-    /// `found` are the keys of the request's tables, once they had to be looked for.
-    private func begin(
+    /// Decodes and executes a request; on a retry, `found` holds the key schemas that were fetched
+    /// for it.
+    private func decodeAndExecute(
         _ message: UnsafeRawBufferPointer,
         found: [String: KeySchema]? = nil,
         knowsAllLists: Bool = false
     ) {
         do throws(ServiceError) {
             let request = try DaxRequest.read(message, self.server.lists.lists) { table in
-                found.map { $0[table] } ?? self.server.schemas.known(table)
+                found.map { $0[table] } ?? self.server.schemas.cachedSchema(of: table)
             }
-            self.carryOut(request)
+            self.execute(request)
         } catch {
             if error == .unknownList, !knowsAllLists {
-                self.server.lists.catchUp()
-                self.begin(message, found: found, knowsAllLists: true)
+                self.server.lists.loadNewLists()
+                self.decodeAndExecute(message, found: found, knowsAllLists: true)
             } else if error == .requestedResourceNotFound, found == nil {
-                self.findTables(of: message)
+                self.fetchSchemasAndRetry(message)
             } else {
-                self.answer(DaxAnswer.failure(error))
+                self.respond(with: DaxResponse.failure(error))
             }
         }
     }
 
-    private func findTables(of message: UnsafeRawBufferPointer) {
+    private func fetchSchemasAndRetry(_ message: UnsafeRawBufferPointer) {
         do {
             let (tables, kept) = (try DaxRequest.tables(in: message), Array(message))
-            self.find(tables, isFresh: false) { found in
-                kept.withUnsafeBytes { self.begin($0, found: found) }
+            self.fetchSchemas(tables, isFresh: false) { found in
+                kept.withUnsafeBytes { self.decodeAndExecute($0, found: found) }
             }
         } catch {
-            self.answer(DaxAnswer.failure(error))
+            self.respond(with: DaxResponse.failure(error))
         }
     }
 
-    private func find(
+    private func fetchSchemas(
         _ tables: [String],
         isFresh: Bool,
         then: @escaping ([String: KeySchema]) -> Void
     ) {
-        self.server.schemas.find(tables, isFresh: isFresh) { result in
+        self.server.schemas.fetch(tables, isFresh: isFresh) { result in
             switch result {
             case .success(let found): then(found)
-            case .failure(let error): self.answer(DaxAnswer.failure(error))
+            case .failure(let error): self.respond(with: DaxResponse.failure(error))
             }
         }
     }
 
-    private func carryOut(_ request: DaxRequest) {
+    private func execute(_ request: DaxRequest) {
         switch request {
         case .call(let call):
             self.server.serve(call.operation, call.schemas) { reply in
-                self.tcp.append { call.answer(reply.outcome, self.server.lists.lists, to: &$0) }
-                self.answered()
+                self.tcp.append { call.appendResponse(reply.outcome, self.server.lists.lists, to: &$0) }
+                self.finishRequest()
             }
-        case .answered(let bytes): self.answer(bytes)
+        case .immediateResponse(let bytes): self.respond(with: bytes)
         case .keySchema(let table):
-            // Clients ask once a minute, and so learn of a table that was made anew.
-            self.find([table], isFresh: true) { found in
-                self.answer(
-                    found[table].map(DaxAnswer.keySchema) ?? DaxAnswer.failure(.internalServer)
+            // Clients request the schema once a minute, which is how they notice a recreated table.
+            self.fetchSchemas([table], isFresh: true) { found in
+                self.respond(
+                    with: found[table].map(DaxResponse.keySchema) ?? DaxResponse.failure(.internalServer)
                 )
             }
         case .endpoints:
-            let nodes = self.server.living.map { node, isPrimary in
+            let nodes = self.server.liveNodes.map { node, isPrimary in
                 DaxEndpoint(
-                    place: node.place,
+                    position: node.index,
                     port: Int(node.port),
                     zone: node.zone,
                     isPrimary: isPrimary
                 )
             }
-            self.answer(DaxAnswer.endpoints(nodes, term: Int(clamping: self.server.node.term)))
+            self.respond(with: DaxResponse.endpoints(nodes, term: Int(clamping: self.server.node.term)))
         }
     }
 
-    private func answer(_ bytes: [UInt8]) {
+    private func respond(with bytes: [UInt8]) {
         self.tcp.write(bytes)
-        self.answered()
+        self.finishRequest()
     }
 
-    /// The answer leaves at the end of the turn, so after the lists that it names are saved.
-    private func answered() {
+    /// Saves new attribute lists and continues with the next request.
+    ///
+    /// The response is sent at the end of the turn, and therefore after the lists that it names are
+    /// saved.
+    private func finishRequest() {
         self.server.lists.save()
         self.isWaiting = false
-        self.goOn()
+        self.processBufferedInput()
     }
 }

@@ -35,12 +35,12 @@ public struct ClockReading: Equatable, Sendable {
 
     /// Whether the reported settings and the measurement match: the drift within 5% plus 20 ppm,
     /// and the offset within 2 ms plus the drift that may have accumulated.
-    public func fits(_ expected: ClockSettings) -> Bool {
-        self.settings == expected && self.shows(expected)
+    public func matches(_ expected: ClockSettings) -> Bool {
+        self.settings == expected && self.measurementMatches(expected)
     }
 
-    /// Like ``fits(_:)``, but ignores the settings that the node reports.
-    public func shows(_ expected: ClockSettings) -> Bool {
+    /// Like ``matches(_:)``, but ignores the settings that the node reports.
+    public func measurementMatches(_ expected: ClockSettings) -> Bool {
         let drift = Int64(expected.driftPPM)
         guard let measured = self.driftPPM,
             (measured - drift).magnitude <= 20 + drift.magnitude / 20
@@ -54,7 +54,7 @@ public struct ClockReading: Equatable, Sendable {
 
     public var text: String {
         let drift = self.driftPPM.map { ", drift \($0) ppm" } ?? ""
-        return Figures.signedDuration(self.error) + drift
+        return DisplayFormat.signedDuration(self.error) + drift
     }
 }
 
@@ -67,12 +67,12 @@ extension ClusterProbes {
                 Measurement.unmeasured("clock of \(self.processes.nodes[$0].name)")
             }
             return await self.verifyClocks(listening, former: change.former) + unmeasured
-                + self.stampsAhead(of: Self.lead(of: nodes, before: change))
+                + self.futureTimestamps(within: Self.maxClockLead(of: nodes, before: change))
         }
     }
 
     /// How far the fastest clock was ahead when the fault ended; zero at its start.
-    private static func lead(of nodes: [Int], before change: PlanChange) -> Int64 {
+    private static func maxClockLead(of nodes: [Int], before change: PlanChange) -> Int64 {
         guard let activeFor = change.activeFor else { return 0 }
         let leads = nodes.map { change.former.clock(of: $0) }.map {
             $0.offsetNanoseconds + Int64($0.driftPPM) * Int64(activeFor / 1_000_000)
@@ -83,23 +83,23 @@ extension ClusterProbes {
     /// Reports the future timestamps that remain after a fast clock is healed, if there are any.
     ///
     /// Items with them win over newer writes until real time catches up, which takes at most
-    /// `lead`. Hybrid logical clocks that saw such a timestamp continue from it.
-    private func stampsAhead(of lead: Int64) async -> [Measurement] {
+    /// `maxClockLead`. Hybrid logical clocks that saw such a timestamp continue from it.
+    private func futureTimestamps(within lead: Int64) async -> [Measurement] {
         guard lead > 0 else { return [] }
         let nodes = self.processes.members.map(\.index)
         let reports = await self.statuses(of: nodes).map { $0?.greatestStampNs }
         let now = TimeText.now
         let greatest = min(reports.compactMap { $0 }.max() ?? 0, now + UInt64(lead))
-        guard greatest > now + Self.stampsAheadMin else { return [] }
-        let isHybrid = self.cluster.topology.stamps == .hybrid
+        guard greatest > now + Self.reportedLeadMin else { return [] }
+        let isHybrid = self.cluster.topology.timestamps == .hybrid
         let isStillAhead = self.processes.members.map(\.index).contains { node in
             let clock = self.processes.plan.clock(of: node)
             return clock.offsetNanoseconds > 0 || clock.driftPPM > 0
         }
         // A node that did not respond may hold a later timestamp.
-        let end = (reports.contains(nil) ? "at least until " : "until ") + TimeText.moment(greatest)
+        let end = (reports.contains(nil) ? "at least until " : "until ") + TimeText.localTime(greatest)
         let how = isHybrid ? "run ahead " : "win over newer writes "
-        let left = Figures.duration(greatest - now)
+        let left = DisplayFormat.duration(greatest - now)
         let what = isHybrid ? "hybrid clocks that saw its timestamps" : "items with its timestamps"
         return [
             Measurement(
@@ -116,7 +116,7 @@ extension ClusterProbes {
     }
 
     /// The smallest lead to report; message latency can explain a smaller one.
-    private static let stampsAheadMin: UInt64 = 100_000_000
+    private static let reportedLeadMin: UInt64 = 100_000_000
 
     /// Reads each clock twice; the reading is nil for a node that did not respond.
     public func clocks(of nodes: [Int]) async -> [ClockReading?] {
@@ -170,14 +170,14 @@ extension ClusterProbes {
         }
         return zip(nodes, await self.clocks(of: nodes)).map { node, reading in
             let (before, expected) = (former?.clock(of: node), self.processes.plan.clock(of: node))
-            let isSame = before.flatMap { reading?.shows($0) } ?? false
+            let isSame = before.flatMap { reading?.measurementMatches($0) } ?? false
             return Measurement(
                 "\(self.processes.nodes[node].name) relative to "
                     + "\(self.processes.nodes[node].node.host ?? "the machine")",
                 before: before.map(text) ?? "not measured",
                 after: reading?.text ?? "no answer",
                 expected: text(expected),
-                ok: reading?.fits(expected) ?? false,
+                ok: reading?.matches(expected) ?? false,
                 unproved: isSame ? "no measurable difference" : nil
             )
         }

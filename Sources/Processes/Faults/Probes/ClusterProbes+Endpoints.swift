@@ -10,7 +10,7 @@ import JSON
 import Topology
 
 /// The result of a client request to an endpoint, with the effect that it should show.
-public struct EndpointLook: Equatable, Sendable {
+public struct EndpointProbeResult: Equatable, Sendable {
     public var effect: EndpointEffect
     public var result: HTTPResult
 
@@ -19,35 +19,35 @@ public struct EndpointLook: Equatable, Sendable {
         self.effect = effect
     }
 
-    public var isAsExpected: Bool { self.fits(self.effect) }
+    public var isAsExpected: Bool { self.matches(self.effect) }
 
     /// Whether an expected result differs from what the `former` effect would have caused.
-    public func tells(after former: EndpointEffect) -> Bool {
-        guard self.fits(former) else { return true }
-        guard !self.effect.refuses, !self.effect.isSilent else { return false }
+    public func showsChange(from former: EndpointEffect) -> Bool {
+        guard self.matches(former) else { return true }
+        guard !self.effect.rejects, !self.effect.isSilent else { return false }
         return self.effect.error != former.error || self.effect.latency > former.latency
     }
 
-    private func fits(_ effect: EndpointEffect) -> Bool {
-        if effect.refuses { return self.result == .failure(.refused) }
+    private func matches(_ effect: EndpointEffect) -> Bool {
+        if effect.rejects { return self.result == .failure(.refused) }
         if effect.isSilent { return self.result == .failure(.timedOut) }
-        guard case .success(let answer) = self.result, answer.elapsed >= effect.latency else {
+        guard case .success(let response) = self.result, response.elapsed >= effect.latency else {
             return false
         }
-        return (answer.status == 200) == (effect.error == nil)
+        return (response.status == 200) == (effect.error == nil)
     }
 
     public var text: String {
-        guard case .success(let answer) = self.result else { return self.kind }
-        return "\(self.kind) in \(Figures.duration(answer.elapsed))"
+        guard case .success(let response) = self.result else { return self.kind }
+        return "\(self.kind) in \(DisplayFormat.duration(response.elapsed))"
     }
 
     /// The result without its timing, such as `503 ServiceUnavailableException`.
     private var kind: String {
         switch self.result {
-        case .success(let answer):
-            let type = answer.json?.errorName ?? ""
-            return "\(answer.status)" + (type.isEmpty ? "" : " \(type)")
+        case .success(let response):
+            let type = response.json?.errorName ?? ""
+            return "\(response.status)" + (type.isEmpty ? "" : " \(type)")
         case .failure(let failure): return failure.description
         }
     }
@@ -56,29 +56,29 @@ public struct EndpointLook: Equatable, Sendable {
 extension EndpointEffect {
     /// The result that a client should get.
     fileprivate var expectation: String {
-        if self.refuses { return HTTPFailure.refused.description }
+        if self.rejects { return HTTPFailure.refused.description }
         if self.isSilent { return HTTPFailure.timedOut.description }
-        let late = self.latency > 0 ? " after \(Figures.duration(self.latency))" : ""
+        let late = self.latency > 0 ? " after \(DisplayFormat.duration(self.latency))" : ""
         return (self.error.map { "error \($0)" } ?? "200") + late
     }
 }
 
 extension ClusterProbes {
     /// Sends `GET /` to a region's port, as a client would.
-    func askEndpoint(_ region: Int) async -> EndpointLook {
+    func checkEndpoint(_ region: Int) async -> EndpointProbeResult {
         let effect = self.processes.plan.endpoint(of: region)
-        let patience =
+        let timeout =
             Processes.probeTimeout(forSilence: effect.isSilent) + effect.latency / 1_000_000
         let port = self.cluster.ports.regions[region]
-        let request = HTTPClient.Request("GET", "/", port: port, timeoutMilliseconds: patience)
-        return EndpointLook(await self.cluster.http.send(request), under: effect)
+        let request = HTTPClient.Request("GET", "/", port: port, timeoutMilliseconds: timeout)
+        return EndpointProbeResult(await self.cluster.http.send(request), under: effect)
     }
 
     func endpointProbe(_ region: Int, _ change: PlanChange) -> Probe {
         let request = "GET http://127.0.0.1:\(self.cluster.ports.regions[region])/"
         let former = change.former.endpoint(of: region)
         return Probe(request) {
-            let after = await self.askEndpoint(region)
+            let after = await self.checkEndpoint(region)
             let others = self.processes.plan.faults(ofEndpoint: region).filter {
                 $0 != change.fault
             }
@@ -88,7 +88,7 @@ extension ClusterProbes {
                 after: after.text,
                 expected: after.effect.expectation,
                 ok: after.isAsExpected,
-                unproved: after.tells(after: former) ? nil : Measurement.sameAsBefore(others)
+                unproved: after.showsChange(from: former) ? nil : Measurement.noChangeReason(others)
             )
             return [measurement]
         }
@@ -110,7 +110,7 @@ extension ClusterProbes {
                 after: after,
                 expected: expected,
                 ok: after == expected,
-                unproved: after == before ? Measurement.sameAsBefore([]) : nil
+                unproved: after == before ? Measurement.noChangeReason([]) : nil
             )
             return [measurement]
         }
@@ -121,10 +121,10 @@ extension ClusterProbes {
         let query = DNSQuery.message(for: name)
         var reply: [UInt8] = []
         await withCheckedContinuation { (continuation: CheckedContinuation<Void, Never>) in
-            self.cluster.loop.ask(
+            self.cluster.loop.sendRequest(
                 port: self.cluster.ports.dns,
                 [0, UInt8(query.count)] + query,
-                patience: 2_000_000_000,
+                timeout: 2_000_000_000,
                 read: { bytes in
                     reply += bytes
                     return reply.count >= 2 + query.count
@@ -137,6 +137,6 @@ extension ClusterProbes {
     }
 
     private static func text(records: Int) -> String {
-        "NOERROR, " + Figures.count(records, "record")
+        "NOERROR, " + DisplayFormat.count(records, "record")
     }
 }

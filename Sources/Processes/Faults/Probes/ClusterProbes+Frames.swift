@@ -45,9 +45,9 @@ extension ClusterProbes {
                 let (link, expectation) = probed[position]
                 let source = self.processes.nodes[link.source].name
                 let probe = probes[position]
-                let isTold =
+                let showsChange =
                     before[index].map { former in
-                        probe.map { expectation.tells($0, after: former) } ?? false
+                        probe.map { expectation.showsChange($0, from: former) } ?? false
                     } ?? true
                 measurements[index] = Measurement(
                     "\(source) → \(self.processes.nodes[link.target].name)",
@@ -57,7 +57,7 @@ extension ClusterProbes {
                         + (probe?.distance == nil || probe?.roundTrips == []
                             ? "" : ", plus real network latency"),
                     ok: probe.map(expectation.accepts) ?? false,
-                    unproved: isTold ? nil : "no measurable difference"
+                    unproved: showsChange ? nil : "no measurable difference"
                 )
             }
             pending.removeAll { measurements[$0]?.ok == true }
@@ -71,7 +71,7 @@ extension ClusterProbes {
     /// The result is nil for a link whose source did not respond.
     public func probe(_ links: [ProbedLink], count: Int = 5) async -> [LinkProbe?] {
         let requests = links.map { link, expectation in
-            let timeout = expectation.timeoutMilliseconds + self.detour(of: link) / 1_000_000
+            let timeout = expectation.timeoutMilliseconds + self.roundTripBound(of: link) / 1_000_000
             let request = NodeAPI.ProbeRequest {
                 $0.to = self.processes.nodes[link.target].name
                 ($0.count, $0.timeoutMs) = (count, Int(timeout))
@@ -79,13 +79,13 @@ extension ClusterProbes {
             let port = self.processes.nodes[link.source].port
             return NodeAPI.probe.request(request, port: port, timeoutMilliseconds: timeout + 2_000)
         }
-        let answers = await self.cluster.http.gather(requests).map(NodeAPI.probe.response)
-        var probes = answers.map { $0.map(LinkProbe.init) }
-        let arrivals = await self.arrivals(links, answers.map { $0?.run })
-        for (index, told) in arrivals.enumerated() {
-            probes[index]?.arrived = told?.arrived
-            if links[index].expectation.mayOutlast {
-                probes[index]?.patience = LinkExpectation.patienceMax
+        let responses = await self.cluster.http.sendAll(requests).map(NodeAPI.probe.response)
+        var probes = responses.map { $0.map(LinkProbe.init) }
+        let arrivals = await self.arrivals(links, responses.map { $0?.run })
+        for (index, reported) in arrivals.enumerated() {
+            probes[index]?.arrived = reported?.arrived
+            if links[index].expectation.mayTimeOut {
+                probes[index]?.timeout = LinkExpectation.timeoutMax
             }
         }
         await self.measureThroughput(links, &probes)
@@ -94,7 +94,7 @@ extension ClusterProbes {
     }
 
     /// Estimates an upper bound on a link's real round trip, from the path through this machine.
-    private func detour(of link: DirectedLink) -> Nanoseconds {
+    private func roundTripBound(of link: DirectedLink) -> Nanoseconds {
         [link.source, link.target].reduce(0) {
             $0 + (self.processes.nodes[$1].agent?.roundTrip ?? 0)
         }
@@ -104,13 +104,13 @@ extension ClusterProbes {
         let count = LinkExpectation.bandwidthFrames + 1
         let bursts = links.indices.map { index -> Burst? in
             let bytes = links[index].expectation.bandwidthFrameBytes
-            guard bytes > 0, Self.letsThrough(probes[index]) else { return nil }
+            guard bytes > 0, Self.hasReplies(probes[index]) else { return nil }
             return Burst(frames: count, bytes: bytes, spanMilliseconds: 0)
         }
-        for (index, told) in await self.send(bursts, links).enumerated() where bursts[index] != nil
+        for (index, reported) in await self.sendBursts(bursts, over: links).enumerated() where bursts[index] != nil
         {
-            let arrived = told?.arrived ?? 0
-            let rate = told?.bytesPerSecond
+            let arrived = reported?.arrived ?? 0
+            let rate = reported?.bytesPerSecond
             probes[index]?.throughput =
                 arrived < 2 ? .nothing : rate.map { .bytesPerSecond($0) } ?? .atOnce
         }
@@ -119,25 +119,25 @@ extension ClusterProbes {
     private func measureLoss(_ links: [ProbedLink], _ probes: inout [LinkProbe?]) async {
         let bursts = links.indices.map { index -> Burst? in
             let frames = links[index].expectation.lossFrames
-            guard frames > 0, Self.letsThrough(probes[index]) else { return nil }
+            guard frames > 0, Self.hasReplies(probes[index]) else { return nil }
             return Burst(frames: frames, bytes: 0, spanMilliseconds: 700)
         }
-        for (index, told) in await self.send(bursts, links).enumerated() where bursts[index] != nil
+        for (index, reported) in await self.sendBursts(bursts, over: links).enumerated() where bursts[index] != nil
         {
             probes[index]?.losses = LossReading(
-                lost: told?.lost ?? 0,
-                among: told?.among ?? 0
+                lost: reported?.lost ?? 0,
+                among: reported?.among ?? 0
             )
         }
     }
 
     /// Whether any probe returned in time; if none did, a burst would not arrive either.
-    private static func letsThrough(_ probe: LinkProbe?) -> Bool {
+    private static func hasReplies(_ probe: LinkProbe?) -> Bool {
         probe?.roundTrips.isEmpty == false
     }
 
     /// Sends bursts, waits until they arrive or time out, and returns the receivers' reports.
-    private func send(_ bursts: [Burst?], _ links: [ProbedLink]) async -> [NodeAPI.Arrivals?] {
+    private func sendBursts(_ bursts: [Burst?], over links: [ProbedLink]) async -> [NodeAPI.Arrivals?] {
         guard bursts.contains(where: { $0 != nil }) else { return links.map { _ in nil } }
         var runs: [UInt64?] = links.map { _ in nil }
         let loaded = links.indices.filter { bursts[$0] != nil }
@@ -151,27 +151,27 @@ extension ClusterProbes {
             let port = self.processes.nodes[link.source].port
             return NodeAPI.load.request(request, port: port, timeoutMilliseconds: span + 2_000)
         }
-        for (index, result) in zip(loaded, await self.cluster.http.gather(requests)) {
+        for (index, result) in zip(loaded, await self.cluster.http.sendAll(requests)) {
             runs[index] = NodeAPI.load.response(result)?.run
         }
         let delay = loaded.map { links[$0].expectation.burstDelay }.max() ?? 0
-        let patience = loaded.map { links[$0].expectation.burstPatience }.max() ?? 0
-        let deadline = self.cluster.loop.now + patience
+        let timeout = loaded.map { links[$0].expectation.burstTimeout }.max() ?? 0
+        let deadline = self.cluster.loop.now + timeout
         await self.cluster.loop.sleep(milliseconds: delay / 1_000_000 + 20)
         while true {
-            let told = await self.arrivals(links, runs)
+            let reported = await self.arrivals(links, runs)
             let isComplete = loaded.allSatisfy { index in
-                told[index]?.arrived == bursts[index]?.frames
+                reported[index]?.arrived == bursts[index]?.frames
             }
-            if isComplete || self.cluster.loop.now > deadline { return told }
+            if isComplete || self.cluster.loop.now > deadline { return reported }
             await self.cluster.loop.sleep(milliseconds: 50)
         }
     }
 
     /// Fetches each target's arrivals for a run; nil if there is no run or no response.
     private func arrivals(_ links: [ProbedLink], _ runs: [UInt64?]) async -> [NodeAPI.Arrivals?] {
-        let asked = links.indices.filter { runs[$0] != nil }
-        let requests = asked.map { index -> HTTPClient.Request in
+        let polled = links.indices.filter { runs[$0] != nil }
+        let requests = polled.map { index -> HTTPClient.Request in
             let (link, expectation) = links[index]
             let request = NodeAPI.ArrivalsRequest {
                 ($0.from, $0.run) = (self.processes.nodes[link.source].name, runs[index] ?? 0)
@@ -180,11 +180,11 @@ extension ClusterProbes {
             let port = self.processes.nodes[link.target].port
             return NodeAPI.arrivals.request(request, port: port, timeoutMilliseconds: 1_000)
         }
-        var told: [NodeAPI.Arrivals?] = links.map { _ in nil }
-        for (index, result) in zip(asked, await self.cluster.http.gather(requests)) {
-            told[index] = NodeAPI.arrivals.response(result)
+        var reported: [NodeAPI.Arrivals?] = links.map { _ in nil }
+        for (index, result) in zip(polled, await self.cluster.http.sendAll(requests)) {
+            reported[index] = NodeAPI.arrivals.response(result)
         }
-        return told
+        return reported
     }
 }
 

@@ -13,7 +13,8 @@ extension ClusterProbes {
         }
     }
 
-    /// Picks one link in both directions for each pair of places, among the nodes that listen.
+    /// Picks one link in both directions per pair of regions, or of nodes in a region, among the
+    /// nodes that listen.
     public func sample(of links: some Sequence<DirectedLink>) -> [DirectedLink] {
         let limit = 16
         var seen: Set<[String]> = []
@@ -22,15 +23,15 @@ extension ClusterProbes {
             let source = self.processes.nodes[link.source]
             let target = self.processes.nodes[link.target]
             guard source.isListening, target.isListening, sample.count < limit else { continue }
-            guard seen.insert(self.places(of: link)).inserted else { continue }
-            for way in [link, DirectedLink(from: link.target, to: link.source)]
-            where !sample.contains(way) { sample.append(way) }
+            guard seen.insert(self.endNames(of: link)).inserted else { continue }
+            for direction in [link, DirectedLink(from: link.target, to: link.source)]
+            where !sample.contains(direction) { sample.append(direction) }
         }
         return sample
     }
 
-    /// The places that a link connects: two regions, or two nodes of one region.
-    private func places(of link: DirectedLink) -> [String] {
+    /// Names the ends of a link: two regions, or two nodes of one region.
+    private func endNames(of link: DirectedLink) -> [String] {
         let (source, target) = (
             self.processes.nodes[link.source], self.processes.nodes[link.target]
         )
@@ -40,20 +41,20 @@ extension ClusterProbes {
 
     /// Names the regions, or groups of nodes, at an end of these links where no node listens.
     private func silentEnds(of links: some Sequence<DirectedLink>) -> [String] {
-        // The nodes at the two ends, keyed by the places that a link connects.
+        // The nodes at the two ends, keyed by the names of those ends.
         var ends: [[String]: [Set<Int>]] = [:]
         for link in links {
-            let places = self.places(of: link)
-            ends[places, default: [[], []]][0].insert(link.source)
-            ends[places, default: [[], []]][1].insert(link.target)
+            let names = self.endNames(of: link)
+            ends[names, default: [[], []]][0].insert(link.source)
+            ends[names, default: [[], []]][1].insert(link.target)
         }
         let silent = Set(ends.values.joined()).filter { nodes in
             !nodes.contains { self.processes.nodes[$0].isListening }
         }
         return silent.map { $0.sorted() }.sorted { $0[0] < $1[0] }.map { nodes in
             let region = self.processes.nodes[nodes[0]].region
-            let isWhole = nodes.count == self.processes.members.filter { $0.region == region }.count
-            return isWhole
+            let isEntireRegion = nodes.count == self.processes.members.filter { $0.region == region }.count
+            return isEntireRegion
                 ? region : NameList.text(nodes.map { self.processes.nodes[$0].name }, max: 3)
         }
     }

@@ -12,7 +12,7 @@ extension ClusterProbes {
             (effect: $0.effect, text: $0.stateText)
         }
         return Probe(NameList.text(nodes.map { self.processes.nodes[$0].name }, max: 3)) {
-            let after = await self.processes.liveness(of: nodes)
+            let after = await self.processes.probeLiveness(of: nodes)
             return nodes.indices.compactMap { index in
                 self.measure(nodes[index], before[index], after[index], besides: change.fault)
             }
@@ -25,8 +25,8 @@ extension ClusterProbes {
             (pid: self.processes.nodes[$0].pid, text: self.processes.nodes[$0].stateText)
         }
         return Probe("processes") {
-            let elapsed = Figures.duration(self.cluster.loop.now - change.at)
-            let after = await self.processes.liveness(of: nodes).map(Self.facts)
+            let elapsed = DisplayFormat.duration(self.cluster.loop.now - change.at)
+            let after = await self.processes.probeLiveness(of: nodes).map(Self.processIdentity)
             return nodes.indices.map { index in
                 let (process, new) = (self.processes.nodes[nodes[index]], after[index])
                 // Peers recognize a wiped node as a new replica by its incarnation.
@@ -46,7 +46,7 @@ extension ClusterProbes {
         }
     }
 
-    private static func facts(_ result: HTTPResult) -> (pid: Int?, incarnation: Int?, text: String)
+    private static func processIdentity(_ result: HTTPResult) -> (pid: Int?, incarnation: Int?, text: String)
     {
         guard let status = NodeAPI.status.response(result) else { return (nil, nil, "not running") }
         let (pid, incarnation) = (Int(status.pid), Int(status.incarnation))
@@ -76,28 +76,28 @@ extension ClusterProbes {
             expected: Self.expectation(effect),
             ok: Self.matches(after, effect)
                 || isFrozenEarly && after == .failure(.refused),
-            unproved: before.effect == effect ? self.sameAsBefore(node, others, id) : nil
+            unproved: before.effect == effect ? self.noChangeReason(node: node, others: others, fault: id) : nil
         )
     }
 
     /// Explains why the start or end of a fault did not change a process.
-    private func sameAsBefore(_ node: Int, _ others: [Int], _ id: Int) -> String {
+    private func noChangeReason(node: Int, others: [Int], fault id: Int) -> String {
         guard self.processes.plan.process(of: node) == .killed else {
-            return Measurement.sameAsBefore(others)
+            return Measurement.noChangeReason(others)
         }
         if self.processes.plan.faults(keeping: node, .stopped).contains(id) {
             return "the node is down and will be frozen when it starts"
         }
         // The healed fault may be a freeze of a node that another fault has killed.
-        return self.processes.plan.holds(fault: id)
-            ? Measurement.sameAsBefore(others) : "the node stays down"
+        return self.processes.plan.contains(fault: id)
+            ? Measurement.noChangeReason(others) : "the node stays down"
     }
 
     private static func matches(_ result: HTTPResult, _ effect: ProcessEffect?) -> Bool {
         switch effect {
         case .killed: result == .failure(.refused)
         case .stopped: result == .failure(.timedOut)
-        case nil: Processes.isAnswer(result)
+        case nil: Processes.isResponse(result)
         }
     }
 
@@ -111,9 +111,9 @@ extension ClusterProbes {
 
     private static func text(_ result: HTTPResult) -> String {
         switch result {
-        case .success(let answer):
+        case .success(let response):
             let pid = NodeAPI.status.response(result).map { "process \($0.pid) " } ?? ""
-            return "\(pid)responds in \(Figures.duration(answer.elapsed))"
+            return "\(pid)responds in \(DisplayFormat.duration(response.elapsed))"
         case .failure(let failure): return failure.description
         }
     }

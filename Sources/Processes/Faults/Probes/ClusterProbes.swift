@@ -25,7 +25,7 @@ import Topology
         }
         if !fault.nodes.isEmpty {
             probes.append(
-                fault.lasts
+                fault.hasDuration
                     ? self.processProbe(fault.nodes, change)
                     : self.restartProbe(fault.nodes, wipes: fault.wipes, change)
             )
@@ -33,7 +33,7 @@ import Topology
         let dax = DaxProbe(change, in: self.processes) { node in
             node.region == fault.daxRegion || fault.daxNodes.contains { $0.name == node.name }
         }
-        probes += dax.probes(areNew: !fault.lasts)
+        probes += dax.probes(areNew: !fault.hasDuration)
         if !fault.links.isEmpty { probes.append(self.linkProbe(Array(fault.links.keys), change)) }
         if !fault.clocks.isEmpty {
             probes.append(self.clockProbe(fault.clocks.keys.sorted(), change))
@@ -50,7 +50,7 @@ import Topology
 
     /// The status of each of these nodes; nil for one that does not respond.
     func statuses(of nodes: [Int]) async -> [NodeAPI.Status?] {
-        await self.processes.liveness(of: nodes).map(NodeAPI.status.response)
+        await self.processes.probeLiveness(of: nodes).map(NodeAPI.status.response)
     }
 
     /// The nodes of these regions that accept requests.

@@ -57,7 +57,7 @@ import UserText
             after: after ?? "no answer",
             expected: expected,
             ok: after == expected,
-            unproved: before == expected ? Measurement.sameAsBefore([]) : nil
+            unproved: before == expected ? Measurement.noChangeReason([]) : nil
         )
     }
 
@@ -116,11 +116,11 @@ import UserText
         func text(_ isSet: Bool) -> String { isSet ? "rule set" : "no rule" }
         return Self.compare(
             name,
-            before: text(self.change.former.holds(fault: fault)),
+            before: text(self.change.former.contains(fault: fault)),
             after: self.settings.confirmedRules[name].map { ids in
                 text(ids.contains { ActiveFault.isName($0, of: fault) })
             },
-            expected: text(self.processes.plan.holds(fault: fault))
+            expected: text(self.processes.plan.contains(fault: fault))
         )
     }
 
@@ -145,11 +145,11 @@ import UserText
         return Measurement(
             what,
             before: before.text,
-            after: state.error.map { Escape.terminal($0) } ?? "done in \(Figures.duration(took))",
+            after: state.error.map { Escape.terminal($0) } ?? "done in \(DisplayFormat.duration(took))",
             expected: disk.text,
             ok: disk.rejectsWrites
                 ? state.error != nil : state.error == nil && took >= disk.latency,
-            unproved: before.text == disk.text ? Measurement.sameAsBefore([]) : nil
+            unproved: before.text == disk.text ? Measurement.noChangeReason([]) : nil
         )
     }
 }

@@ -69,7 +69,7 @@ import Topology
                 after: Self.text(after),
                 expected: Self.text(expected),
                 ok: after == expected,
-                unproved: before == after ? Measurement.sameAsBefore([]) : nil
+                unproved: before == after ? Measurement.noChangeReason([]) : nil
             )
         }
         return .unmeasured(subject)

@@ -29,12 +29,12 @@ public struct LinkExpectation: Equatable, Sendable {
     }
 
     /// Whether an accepted probe differs from what the link would have shown as `former`.
-    public func tells(_ probe: LinkProbe, after former: LinkExpectation) -> Bool {
+    public func showsChange(_ probe: LinkProbe, from former: LinkExpectation) -> Bool {
         // The link is now too slow for any reply to arrive in time.
-        if probe.roundTrips.isEmpty, !self.isCut { return !former.isCut && !former.mayOutlast }
+        if probe.roundTrips.isEmpty, !self.isCut { return !former.isCut && !former.mayTimeOut }
         let formerLoss = former.forward.lossPerMillion
         if self.forward.lossPerMillion != formerLoss {
-            guard let losses = probe.losses, losses.among > 0, !losses.fits(perMillion: formerLoss)
+            guard let losses = probe.losses, losses.among > 0, !losses.matches(perMillion: formerLoss)
             else { return false }
         }
         if let throughput = probe.throughput {
@@ -44,10 +44,10 @@ public struct LinkExpectation: Equatable, Sendable {
             }
             // Without a limit, a burst would have arrived all at once.
             let isOld =
-                former.forward.bandwidth.map { throughput.fits($0, mayBeSlower: false) }
-                ?? ThroughputReading.atOnce.fits(self.forward.bandwidth ?? .max, mayBeSlower: false)
+                former.forward.bandwidth.map { throughput.matches($0, mayBeSlower: false) }
+                ?? ThroughputReading.atOnce.matches(self.forward.bandwidth ?? .max, mayBeSlower: false)
             let isNew =
-                self.forward.bandwidth.map { throughput.fits($0, mayBeSlower: true) } ?? true
+                self.forward.bandwidth.map { throughput.matches($0, mayBeSlower: true) } ?? true
             guard isNew, !isOld else { return false }
         }
         let hasOtherTimes =
@@ -55,23 +55,23 @@ public struct LinkExpectation: Equatable, Sendable {
             || self.backward.isCut != former.backward.isCut
             || self.roundTrip != former.roundTrip || self.jitter != former.jitter
         guard hasOtherTimes else { return probe.losses != nil || probe.throughput != nil }
-        return self.tellsByRoundTrips(probe, after: former)
+        return self.roundTripsShowChange(probe, from: former)
     }
 
-    private func tellsByRoundTrips(_ probe: LinkProbe, after former: LinkExpectation) -> Bool {
+    private func roundTripsShowChange(_ probe: LinkProbe, from former: LinkExpectation) -> Bool {
         let fastest = probe.roundTrips.min().map { Nanoseconds.microseconds($0) }
         guard former.acceptsRoundTrips(probe, fastest) else { return true }
         guard let median = probe.roundTripMedian else { return false }
         // A lossy or narrow link accepts any delay, but most of its probes arrive on time.
-        if self.roundTrip > former.latest(distance: 0) { return true }
+        if self.roundTrip > former.roundTripMax(distance: 0) { return true }
         // Jitter shows in the median, not in the fastest round trip.
         let real = probe.distance ?? 0
-        if self.jitter > former.jitter { return median > former.latest(distance: real) }
+        if self.jitter > former.jitter { return median > former.roundTripMax(distance: real) }
         return median + .milliseconds(1) < former.roundTrip + real + former.jitter / 8
     }
 
     /// The longest round trip that is on time.
-    private func latest(distance: Nanoseconds) -> Nanoseconds {
+    private func roundTripMax(distance: Nanoseconds) -> Nanoseconds {
         self.roundTrip + self.roundTrip / 20 + .milliseconds(2) + self.jitter + distance
             + distance / 4
     }
@@ -84,19 +84,19 @@ public struct LinkExpectation: Equatable, Sendable {
             guard measured == nil, let arrived = probe.arrived else { return false }
             return self.forward.isCut ? arrived == 0 : arrived > 0
         }
-        guard let measured else { return self.mayOutlast }
+        guard let measured else { return self.mayTimeOut }
         // The real latency varies, so allow it to be 25% lower.
         let real = probe.distance ?? 0
         if measured + .milliseconds(1) < self.roundTrip + real - real / 4 { return false }
-        let latest = self.latest(distance: real)
+        let latest = self.roundTripMax(distance: real)
         // After a partition heals, queued frames go first and can delay the probes.
         return self.isUnbounded || measured <= latest || self.former?.isCut == true
     }
 
     private func acceptsLoss(_ probe: LinkProbe) -> Bool {
         guard self.lossFrames > 0 else { return true }
-        guard let losses = probe.losses, losses.among > 0 else { return self.mayOutlast }
-        return losses.fits(perMillion: self.forward.lossPerMillion)
+        guard let losses = probe.losses, losses.among > 0 else { return self.mayTimeOut }
+        return losses.matches(perMillion: self.forward.lossPerMillion)
     }
 
     private func acceptsThroughput(_ probe: LinkProbe) -> Bool {
@@ -105,12 +105,12 @@ public struct LinkExpectation: Equatable, Sendable {
             return probe.throughput?.exceeds(self.former?.bandwidth ?? 0) ?? false
         }
         guard let throughput = probe.throughput, throughput != .nothing else {
-            return self.mayOutlast
+            return self.mayTimeOut
         }
         // A real network has its own limit, and TCP needs several round trips to reach it.
         let mayBeSlower = limit < Self.idleBytesPerSecond || probe.distance != nil
         // Frames that queued behind a lost one arrive all at once.
-        return self.forward.lossPerMillion > 0 || throughput.fits(limit, mayBeSlower: mayBeSlower)
+        return self.forward.lossPerMillion > 0 || throughput.matches(limit, mayBeSlower: mayBeSlower)
     }
 
     private var isUnbounded: Bool {
@@ -126,7 +126,7 @@ public struct LinkExpectation: Equatable, Sendable {
     public var lossFrames: Int {
         guard let former = self.former, !self.forward.isCut,
             former.lossPerMillion != self.forward.lossPerMillion,
-            self.forward.jitter < Link.retransmission(latency: self.forward.latency)
+            self.forward.jitter < Link.retransmissionDelay(latency: self.forward.latency)
         else { return 0 }
         let chance = max(self.forward.lossPerMillion, former.lossPerMillion)
         let frames = min(max(24 * 1_000_000 / Int(chance), Self.lossFramesMin), Self.lossFramesMax)
@@ -153,30 +153,30 @@ public struct LinkExpectation: Equatable, Sendable {
     // MARK: Timeouts
 
     /// The longest wait for a probe; a slower link is verified by the absence of replies.
-    public static let patienceMax: Nanoseconds = .seconds(10)
+    public static let timeoutMax: Nanoseconds = .seconds(10)
     /// The approximate background traffic between two nodes, which can saturate a slower link.
     private static let idleBytesPerSecond: UInt64 = 2_000
 
     /// Whether probes may still be in flight at the timeout.
-    var mayOutlast: Bool {
+    var mayTimeOut: Bool {
         let limits = [self.forward.bandwidth, self.backward.bandwidth].compactMap { $0 }
-        return self.longestTrip > Self.patienceMax
+        return self.longestTrip > Self.timeoutMax
             || limits.contains { $0 < Self.idleBytesPerSecond }
     }
 
     private var longestTrip: Nanoseconds {
-        Self.longest(on: self.forward) + Self.longest(on: self.backward)
+        Self.worstDelay(on: self.forward) + Self.worstDelay(on: self.backward)
     }
 
     /// Returns the 99.99th percentile of the delay of a small frame.
-    private static func longest(on link: LinkSettings) -> Nanoseconds {
+    private static func worstDelay(on link: LinkSettings) -> Nanoseconds {
         var losses: UInt64 = 0
         var chance = link.lossPerMillion > 0 ? 1.0 : 0
         while chance > 0.000_1, losses < 1_000 {
             chance *= Double(link.lossPerMillion) / 1_000_000
             losses += 1
         }
-        return link.latency + link.jitter + losses * Link.retransmission(latency: link.latency)
+        return link.latency + link.jitter + losses * Link.retransmissionDelay(latency: link.latency)
     }
 
     /// How long a probe waits for its reply.
@@ -185,36 +185,36 @@ public struct LinkExpectation: Equatable, Sendable {
         let longest = self.isCut ? self.roundTrip + self.jitter : self.longestTrip
         let trip = longest + longest / 2
         let congestion: Nanoseconds = .milliseconds(self.isUnbounded ? 1_800 : 300)
-        return min(trip + congestion, Self.patienceMax) / 1_000_000
+        return min(trip + congestion, Self.timeoutMax) / 1_000_000
     }
 
     /// How long to wait before polling for a burst, allowing one retransmission on a lossy link.
     var burstDelay: Nanoseconds {
         let latency = self.forward.latency
         let isLossy = self.forward.lossPerMillion > 0
-        let lossy = isLossy ? Link.retransmission(latency: latency) : 0
-        return min(latency + self.forward.jitter + lossy, Self.patienceMax)
+        let lossy = isLossy ? Link.retransmissionDelay(latency: latency) : 0
+        return min(latency + self.forward.jitter + lossy, Self.timeoutMax)
     }
 
     /// How long the last frame of a burst may take to arrive after it is sent.
-    public var burstPatience: Nanoseconds {
-        var delay = Self.longest(on: self.forward)
+    public var burstTimeout: Nanoseconds {
+        var delay = Self.worstDelay(on: self.forward)
         if let limit = self.forward.bandwidth {
             let bytes = Self.bandwidthFrames * (self.bandwidthFrameBytes + 20)
             delay += UInt64(bytes) * 1_000_000_000 / limit
         }
-        return min(2 * delay, Self.patienceMax) + .seconds(1)
+        return min(2 * delay, Self.timeoutMax) + .seconds(1)
     }
 
     public var text: String {
         if self.forward.isCut { return "nothing arrives" }
         if self.backward.isCut { return "probes arrive, no replies" }
-        var parts = ["round trip \(Figures.milliseconds(self.roundTrip))"]
+        var parts = ["round trip \(DisplayFormat.milliseconds(self.roundTrip))"]
         if self.lossFrames > 0 {
             parts.append("loss \(Quantity.text(partsPerMillion: self.forward.lossPerMillion))")
         }
         if self.bandwidthFrameBytes > 0 {
-            let limit = self.forward.bandwidth.map { "\(Figures.bytes($0))/s" }
+            let limit = self.forward.bandwidth.map { "\(DisplayFormat.bytes($0))/s" }
             parts.append(limit ?? "no limit")
         }
         return parts.joined(separator: ", ")

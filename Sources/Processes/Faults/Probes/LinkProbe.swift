@@ -16,7 +16,7 @@ public struct LinkProbe: Equatable, Sendable {
     /// The measured throughput; nil if no burst was sent for it.
     public var throughput: ThroughputReading?
     /// The timeout, if the link may be slower than it; nil if replies should have arrived.
-    public var patience: Nanoseconds?
+    public var timeout: Nanoseconds?
     /// The real network's share of a round trip; nil on a single machine.
     public var distance: Nanoseconds?
 
@@ -42,17 +42,17 @@ public struct LinkProbe: Equatable, Sendable {
             guard let arrived = self.arrived else {
                 return "no reply, and no report from the receiver"
             }
-            if arrived == 0, let patience = self.patience {
-                return "nothing within \(Figures.duration(patience))"
+            if arrived == 0, let timeout = self.timeout {
+                return "nothing within \(DisplayFormat.duration(timeout))"
             }
             return arrived > 0
                 ? "\(arrived) arrived, no replies" : "nothing arrives (\(self.lost) lost)"
         }
-        var parts = ["round trip \(Figures.milliseconds(median))"]
-        if let real = self.distance { parts[0] += " (\(Figures.milliseconds(real)) real)" }
+        var parts = ["round trip \(DisplayFormat.milliseconds(median))"]
+        if let real = self.distance { parts[0] += " (\(DisplayFormat.milliseconds(real)) real)" }
         // On a link slower than the timeout, a missing reply is delayed rather than lost.
         if self.lost > 0 {
-            parts[0] += ", \(self.lost) \(self.patience == nil ? "lost" : "delayed")"
+            parts[0] += ", \(self.lost) \(self.timeout == nil ? "lost" : "delayed")"
         }
         if let losses = self.losses { parts.append(losses.text) }
         if let throughput = self.throughput { parts.append(throughput.text) }
@@ -79,7 +79,7 @@ public struct LossReading: Equatable, Sendable {
 
     /// Whether the losses are within four standard deviations of the expected count, plus one for a
     /// descheduled process.
-    func fits(perMillion: UInt32) -> Bool {
+    func matches(perMillion: UInt32) -> Bool {
         guard self.among > 0 else { return false }
         let chance = Double(perMillion) / 1_000_000
         let expected = chance * Double(self.among)
@@ -98,7 +98,7 @@ public enum ThroughputReading: Equatable, Sendable {
 
     public var text: String {
         switch self {
-        case .bytesPerSecond(let rate): "\(Figures.bytes(rate))/s"
+        case .bytesPerSecond(let rate): "\(DisplayFormat.bytes(rate))/s"
         case .atOnce: "no measurable bandwidth limit"
         case .nothing: "bandwidth probe did not arrive"
         }
@@ -106,7 +106,7 @@ public enum ThroughputReading: Equatable, Sendable {
 
     /// Whether the reading matches a limit, allowing for a late timestamp on the first frame and
     /// for slowdowns from other traffic or, on a fast link, from the machine.
-    func fits(_ limit: UInt64, mayBeSlower: Bool) -> Bool {
+    func matches(_ limit: UInt64, mayBeSlower: Bool) -> Bool {
         switch self {
         case .nothing: false
         case .atOnce: limit > Self.machineBytesPerSecond

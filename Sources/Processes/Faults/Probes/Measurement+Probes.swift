@@ -4,13 +4,13 @@ import FaultModel
 
 extension Measurement {
     /// Explains that nothing changed, because these other faults have the same effect.
-    static func sameAsBefore(_ others: [Int]) -> String {
+    static func noChangeReason(_ others: [Int]) -> String {
         guard !others.isEmpty else { return "already in this state" }
         let names = NameList.text(others.map { "f\($0)" }, max: 8)
         return "same effect as \(names)"
     }
 
-    /// The result for a place where no node responds; its nodes get the fault when they run again.
+    /// The result for a target where no node responds; its nodes get the fault when they run again.
     static func unmeasured(_ what: String) -> Measurement {
         Self.missing(what, because: "no node there responds")
     }
@@ -44,7 +44,7 @@ extension [Measurement] {
     /// Returns the measurements if all of them are as expected.
     ///
     /// - Throws: an error that carries all measurements.
-    func proven() throws(FaultError) -> [Measurement] {
+    func requireAllPassed() throws(FaultError) -> [Measurement] {
         guard self.allSatisfy(\.ok) else {
             throw FaultError(
                 "some measurements do not show the expected effect",

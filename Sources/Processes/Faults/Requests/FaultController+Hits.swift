@@ -15,7 +15,7 @@ extension FaultController {
             let node = self.processes.nodes.last { $0.name == name }
             let source = self.settings.source(node)
             var hits: RuleHits?
-            if node?.answers != false {
+            if node?.shouldRespond != false {
                 hits = await self.cluster.http.call(
                     node == nil ? GatewayAPI.requestHits : NodeAPI.deliveryHits,
                     port: node?.port ?? self.cluster.ports.gateway,
@@ -31,10 +31,10 @@ extension FaultController {
     }
 
     /// Records the result of sending rules to a process; `hits` is nil if it did not confirm them.
-    func count(_ hits: RuleHits?, after rules: [RequestRule], from source: RuleSource) {
+    func recordHits(_ hits: RuleHits?, after rules: [RequestRule], from source: RuleSource) {
         for active in self.scheduler.faults where active.fault.rule != nil {
             guard let hits else {
-                active.tally.doubt(source, ids: rules.map(\.id).filter(active.isNamed))
+                active.tally.markUnconfirmed(source, ids: rules.map(\.id).filter(active.isNamed))
                 continue
             }
             active.tally.confirm(
@@ -49,7 +49,7 @@ extension FaultController {
     public func status(of id: String) async throws(APIError) -> FaultStatus {
         guard
             let active = (self.scheduler.faults + self.endedRules).first(where: { $0.isNamed(id) })
-        else { throw self.notActive(id) }
+        else { throw self.notActiveError(id) }
         if active.end == nil, active.fault.rule != nil { await self.refreshHits() }
         var status = active.status(now: self.cluster.loop.now)
         status.ended = active.end != nil

@@ -37,7 +37,7 @@ public struct HitTally: Sendable {
 
     /// Records the response to a change of rules, which lists those that remain and were removed.
     public mutating func confirm(_ source: RuleSource, rules: [RuleStatus], removed: [RuleStatus]) {
-        self.noteRestart(of: source)
+        self.handleRestartIfAny(of: source)
         let reported = Set((rules + removed).map(\.id))
         for entry in self.open where entry.source == source && !reported.contains(entry.status.id) {
             self.loss = "the final counters of \(source.name) were not received"
@@ -49,8 +49,8 @@ public struct HitTally: Sendable {
     }
 
     /// Records that a change with these rules got no response, and may have been applied.
-    public mutating func doubt(_ source: RuleSource, ids: [String]) {
-        self.noteRestart(of: source)
+    public mutating func markUnconfirmed(_ source: RuleSource, ids: [String]) {
+        self.handleRestartIfAny(of: source)
         for id in ids
         where !self.open.contains(where: { $0.source == source && $0.status.id == id }) {
             self.open.append(Entry(source: source, status: RuleStatus { $0.id = id }))
@@ -62,7 +62,7 @@ public struct HitTally: Sendable {
     ///
     /// A poll can overtake a change, so it neither adds nor removes a rule.
     public mutating func refresh(_ source: RuleSource, rules: [RuleStatus]?) {
-        self.noteRestart(of: source)
+        self.handleRestartIfAny(of: source)
         for index in self.open.indices where self.open[index].source == source {
             let known = self.open[index].status
             let status = rules?.first { $0.id == known.id }
@@ -73,7 +73,7 @@ public struct HitTally: Sendable {
         }
     }
 
-    private mutating func noteRestart(of source: RuleSource) {
+    private mutating func handleRestartIfAny(of source: RuleSource) {
         for index in self.open.indices
         where self.open[index].source.name == source.name && self.open[index].source != source {
             let status = self.open[index].status

@@ -6,7 +6,7 @@ public import FaultModel
 ///
 /// All times are on the loop's clock. The fault has no effect before ``startedAt`` or after
 /// ``endedAt``, and its full effect from ``appliedAt`` to ``liftedAt``.
-@MainLoop public final class Occurrence {
+@MainLoop public final class FaultOccurrence {
     /// Counts from 1.
     public let number: Int
     /// The name in timelines and histories: `f3`, then `f3.2`, `f3.3` and so on.
@@ -27,7 +27,7 @@ public import FaultModel
     /// Whether the history has the start, and therefore needs the end.
     var isRecorded = false
     /// The affected nodes and regions, as of the last time that the fault was in the plan.
-    public var reach: (nodes: [Int], regions: [Int]) = ([], [])
+    public var affected: (nodes: [Int], regions: [Int]) = ([], [])
     /// Opens when the start is complete, including any disk wipe.
     let applied = Latch()
     /// Opens when the history has the start, or will never have it.
@@ -55,17 +55,17 @@ public import FaultModel
     let preparation: FaultPreparation
     /// The actual start of the first occurrence, from which all later times count.
     public let origin: UInt64
-    public let first: Occurrence
-    public var occurrence: Occurrence
+    public let first: FaultOccurrence
+    public var occurrence: FaultOccurrence
     public var fault: Fault
     /// The node that the target `leader` stands for in the latest occurrence, and in the next.
     var leader: (current: Int?, next: Int?)
     var tally = HitTally()
-    /// The agenda's entries for the next start or end.
-    var tickets: [Agenda.Ticket] = []
+    /// The scheduled timers for the next start or end.
+    var tickets: [OrderedTimerQueue.Ticket] = []
     /// Occurrences that were skipped because the supervisor did not run in time.
     var skipped = 0
-    /// What the probes of the start measured; nil until they have finished.
+    /// The measurements that verify the start, or nil until its probes have finished.
     public var proof: [Measurement]?
     /// The probes of the heal, until they have run.
     var healProbes: [Probe] = []
@@ -101,7 +101,7 @@ public import FaultModel
         self.leader = (preparation.leader, preparation.leader)
         self.origin = origin
         let end = schedule.duration > 0 ? origin + schedule.duration : nil
-        self.first = Occurrence(1, of: id, from: plannedStart, until: end, now: now)
+        self.first = FaultOccurrence(1, of: id, from: plannedStart, until: end, now: now)
         self.occurrence = self.first
     }
 
@@ -115,7 +115,7 @@ public import FaultModel
     }
 
     /// A single restart leaves nothing to heal, so it is not listed.
-    var isListed: Bool { self.fault.lasts || self.schedule.repeats }
+    var isListed: Bool { self.fault.hasDuration || self.schedule.repeats }
 
     public func status(now: UInt64) -> FaultStatus {
         let latest = self.occurrence

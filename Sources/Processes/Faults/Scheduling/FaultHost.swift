@@ -2,12 +2,12 @@ import CommandKit
 import ControlAPI
 import FaultModel
 
-/// A step in the life of a fault, for logs and histories.
+/// A step in a fault's lifecycle, for logs and histories.
 public enum FaultEvent {
     /// All affected processes have confirmed the start of an occurrence.
-    case started(Occurrence)
+    case started(FaultOccurrence)
     /// All affected processes have confirmed the end of an occurrence.
-    case ended(Occurrence)
+    case ended(FaultOccurrence)
     /// The fault is no longer listed.
     case finished
     /// A start or a heal failed, for this reason.
@@ -16,7 +16,8 @@ public enum FaultEvent {
 
 /// The cluster as the ``FaultScheduler`` sees it.
 ///
-/// The host reads the desired state from the scheduler's plan. A scope only tells it where to look.
+/// The host reads the desired state from the scheduler's plan. A scope only selects the processes
+/// to update.
 @MainLoop protocol FaultHost: AnyObject {
     var isStopping: Bool { get }
     /// The process of each node; a change invalidates a probe that was running.
@@ -38,16 +39,16 @@ public enum FaultEvent {
     func probes(of fault: Fault, _ change: PlanChange) -> [Probe]
 
     /// Kills, suspends and resumes local processes now.
-    func signal(_ scope: FaultScope)
+    func signalProcesses(_ scope: FaultScope)
     /// Sends the plan to nodes, agents and the gateway, and returns what they did not confirm.
-    func deliver(_ scope: FaultScope) async -> [String]
+    func sendPlan(_ scope: FaultScope) async -> [String]
     /// Waits until killed processes have exited, and wipes their disks if the scope says so.
     func finishKills(_ scope: FaultScope) async throws(FaultError)
     /// Starts the nodes that a fault has released, and waits until they can serve.
-    func recover(_ scope: FaultScope, untilReady: Bool) async throws(FaultError)
+    func recoverNodes(_ scope: FaultScope, untilReady: Bool) async throws(FaultError)
 
     /// Updates an occurrence in the dashboard's timeline.
-    func show(_ occurrence: Occurrence, of fault: ActiveFault)
+    func updateTimeline(_ occurrence: FaultOccurrence, of fault: ActiveFault)
     /// Writes an event to the log and the history.
     func record(_ event: FaultEvent, of fault: ActiveFault) async
 }

@@ -10,7 +10,7 @@ public import Topology
 /// The scheduler owns the ``FaultPlan``, the desired state of the cluster. Each start or end has
 /// three steps:
 ///
-/// 1. An ``Agenda`` action changes the plan and signals processes, without waiting for anything.
+/// 1. A timer action changes the plan and signals processes, without waiting for anything.
 /// 2. A task sends the new settings, and records when the last process confirmed them.
 /// 3. The ``Prober`` verifies the effect.
 ///
@@ -21,9 +21,9 @@ public import Topology
     public let prober: Prober
     private unowned let host: any FaultHost
     private let loop: EventLoop
-    private let agenda: Agenda
+    private let timers: OrderedTimerQueue
     /// Held from the check of a disk wipe until the disks are erased.
-    private let wipeTurn: Turnstile
+    private let wipeLock: AsyncMutex
     /// The faults that have started and not finished, the oldest first.
     private var running: [ActiveFault] = []
     /// Unlisted faults that a repeated heal still finds: their heal is being verified, or failed.
@@ -40,12 +40,12 @@ public import Topology
     /// The ID under which the plan holds ``holdReplication(of:)``.
     private static let holdID = 0
 
-    init(_ plan: FaultPlan, host: any FaultHost, wipeTurn: Turnstile, on loop: EventLoop) {
+    init(_ plan: FaultPlan, host: any FaultHost, wipeLock: AsyncMutex, on loop: EventLoop) {
         self.plan = plan
         self.host = host
-        self.wipeTurn = wipeTurn
+        self.wipeLock = wipeLock
         self.loop = loop
-        self.agenda = Agenda(on: loop)
+        self.timers = OrderedTimerQueue(on: loop)
         self.prober = Prober(host)
     }
 
@@ -71,14 +71,14 @@ public import Topology
         request.spec = request.spec.seeded(with: .random(in: 1..<1_000_000_000))
         let (active, probes) = try await self.startFirst(request, isWanted)
         let first = active.first
-        if first.failure == nil, !active.fault.lasts { await first.recovered.wait() }
+        if first.failure == nil, !active.fault.hasDuration { await first.recovered.wait() }
         do throws(FaultError) {
-            if let failure = first.failure, !first.isRecorded || !active.fault.lasts {
+            if let failure = first.failure, !first.isRecorded || !active.fault.hasDuration {
                 throw failure
             }
-            let limit = active.fault.lasts ? first.lifted : nil
+            let limit = active.fault.hasDuration ? first.lifted : nil
             let measurements = await self.prober.measure(probes, of: active.id, until: limit)
-            active.proof = try measurements.proven() + active.preparation.losses
+            active.proof = try measurements.requireAllPassed() + active.preparation.losses
         } catch {
             active.proof = error.measurements
             throw await self.rollBack(active, after: error)
@@ -86,7 +86,7 @@ public import Topology
         await first.startRecorded.wait()
         // The response reports how long a fault that is already over was active.
         if active.ending != nil { await Latch(either: active.unlisted, active.healAttempt).wait() }
-        self.host.show(first, of: active)
+        self.host.updateTimeline(first, of: active)
         return active
     }
 
@@ -103,8 +103,8 @@ public import Topology
         let fault = try self.resolve(request, leader: leader)
         let schedule = try FaultSchedule(request.timing, of: fault, in: self.host.targets.topology)
         let planned = try self.plannedStart(request.timing.atNs)
-        if fault.wipes { await self.wipeTurn.enter() }
-        defer { if fault.wipes { self.wipeTurn.leave() } }
+        if fault.wipes { await self.wipeLock.lock() }
+        defer { if fault.wipes { self.wipeLock.unlock() } }
         if planned == nil { try self.host.check(fault) }
         var preparation = try await self.host.prepare(fault)
         preparation.leader = leader
@@ -117,12 +117,12 @@ public import Topology
         let origin = max(planned ?? 0, self.loop.now)
         let result: Result<(ActiveFault, [Probe]), FaultError> = await withCheckedContinuation {
             continuation in
-            self.agenda.add(at: origin) { [preparation] in
+            self.timers.add(at: origin) { [preparation] in
                 do throws(FaultError) {
                     guard isWanted() else { throw FaultError("the request was cancelled") }
                     let times = (planned ?? origin, origin)
-                    let active = try self.admit(request, schedule, preparation, times)
-                    continuation.resume(returning: .success((active, self.start(active))))
+                    let active = try self.register(request, schedule: schedule, preparation: preparation, times: times)
+                    continuation.resume(returning: .success((active, self.startOccurrence(of: active))))
                 } catch {
                     continuation.resume(returning: .failure(error))
                 }
@@ -146,7 +146,7 @@ public import Topology
     private func plannedStart(_ time: UInt64) throws(FaultError) -> UInt64? {
         guard time <= self.loop.now + Self.leadMax else {
             throw FaultError(
-                "\"atNs\" is more than \(Figures.duration(Self.leadMax)) ahead",
+                "\"atNs\" is more than \(DisplayFormat.duration(Self.leadMax)) ahead",
                 hint: "It is a time on this machine's monotonic clock, in nanoseconds."
             )
         }
@@ -154,17 +154,17 @@ public import Topology
     }
 
     @discardableResult
-    private func collectCounters(before fault: Fault, at start: UInt64) -> Agenda.Ticket {
-        self.agenda.add(at: start - min(start, Self.collectionLead)) {
+    private func collectCounters(before fault: Fault, at start: UInt64) -> OrderedTimerQueue.Ticket {
+        self.timers.add(at: start - min(start, Self.collectionLead)) {
             MainLoop.start { await self.host.collectCounters(before: fault) }
         }
     }
 
-    private func admit(
+    private func register(
         _ request: FaultRequest,
-        _ schedule: FaultSchedule,
-        _ preparation: FaultPreparation,
-        _ times: (planned: UInt64, origin: UInt64)
+        schedule: FaultSchedule,
+        preparation: FaultPreparation,
+        times: (planned: UInt64, origin: UInt64)
     ) throws(FaultError) -> ActiveFault {
         guard !self.host.isStopping else { throw FaultError("the cluster is stopping") }
         guard self.running.count < Self.runningMax else {
@@ -209,26 +209,26 @@ public import Topology
 
     /// Puts the fault's latest occurrence into the plan; the first one returns probes.
     @discardableResult
-    private func start(_ active: ActiveFault) -> [Probe] {
+    private func startOccurrence(of active: ActiveFault) -> [Probe] {
         let (fault, occurrence) = (active.fault, active.occurrence)
         // The previous occurrence may still hold an endpoint while its nodes recover.
         self.plan.remove(fault: active.id)
         let former = self.plan
-        fault.enter(active.id, as: occurrence.name, into: &self.plan)
-        fault.enterOnce(active.id, into: &self.plan)
-        let change = self.change(of: active, from: former)
+        fault.addEffects(active.id, as: occurrence.name, into: &self.plan)
+        fault.addProcessAndEndpointEffects(active.id, into: &self.plan)
+        let change = self.planChange(of: active, from: former)
         let probes = occurrence.number == 1 ? self.host.probes(of: fault, change) : []
         var scope = self.plan.scope(of: active.id)
         if fault.wipes { scope.wiped = fault.nodes }
-        self.host.signal(scope)
-        self.host.show(occurrence, of: active)
+        self.host.signalProcesses(scope)
+        self.host.updateTimeline(occurrence, of: active)
         if let end = occurrence.plannedEnd {
-            active.tickets = [self.agenda.add(at: end) { self.expire(active) }]
+            active.tickets = [self.timers.add(at: end) { self.expire(active) }]
         }
         self.prober.beginWork(of: active.id)
         MainLoop.start { [scope] in await self.confirmStart(of: active, occurrence, scope) }
         // A restart releases nodes from other faults.
-        if !fault.lasts {
+        if !fault.hasDuration {
             self.finish(self.emptied.filter { !$0.schedule.repeats }, as: .restarted)
         }
         return probes
@@ -236,10 +236,10 @@ public import Topology
 
     private func confirmStart(
         of active: ActiveFault,
-        _ occurrence: Occurrence,
+        _ occurrence: FaultOccurrence,
         _ scope: FaultScope
     ) async {
-        let problems = await self.host.deliver(scope)
+        let problems = await self.host.sendPlan(scope)
         occurrence.appliedAt = self.loop.now
         var failure: FaultError?
         do throws(FaultError) {
@@ -255,7 +255,7 @@ public import Topology
         self.prober.endWork(of: active.id)
         defer { occurrence.startRecorded.open() }
         guard occurrence.isRecorded else { return }
-        if !active.fault.lasts { self.expire(active) }
+        if !active.fault.hasDuration { self.expire(active) }
         await self.host.record(.started(occurrence), of: active)
         if let failure, occurrence.number > 1 {
             let text = "\(occurrence.name) did not take full effect: \(failure.message)"
@@ -269,15 +269,15 @@ public import Topology
         guard let next = self.nextOccurrence(of: active) else {
             return self.finish([active], as: .byItself)
         }
-        self.lift([active])
+        self.removeFromPlan([active])
         let due = active.origin + active.schedule.start(of: next)
         active.tickets = [
             self.collectCounters(before: active.fault, at: due),
-            self.agenda.add(at: due) { self.startNext(of: active) },
+            self.timers.add(at: due) { self.startNext(of: active) },
         ]
         guard let wanted = active.request.spec.leader else { return }
         // A lookup that fails or is late leaves the earlier leader as the target.
-        let lookup = self.agenda.add(at: due - min(due, Self.collectionLead)) {
+        let lookup = self.timers.add(at: due - min(due, Self.collectionLead)) {
             MainLoop.start {
                 if let node = try? await self.host.node(for: wanted) { active.leader.next = node }
             }
@@ -300,21 +300,21 @@ public import Topology
             return self.finish([active], as: .removed)
         }
         let due = active.origin + active.schedule.start(of: number)
-        let end = fault.lasts ? due + active.schedule.duration : nil
+        let end = fault.hasDuration ? due + active.schedule.duration : nil
         active.fault = fault
         active.problem = nil
         active.skipped += number - active.occurrence.number - 1
-        active.occurrence = Occurrence(
+        active.occurrence = FaultOccurrence(
             number,
             of: active.id,
             from: due,
             until: end,
             now: self.loop.now
         )
-        self.start(active)
+        self.startOccurrence(of: active)
     }
 
-    private func change(of active: ActiveFault, from former: FaultPlan) -> PlanChange {
+    private func planChange(of active: ActiveFault, from former: FaultPlan) -> PlanChange {
         let occurrence = active.occurrence
         return PlanChange(
             fault: active.id,
@@ -349,27 +349,27 @@ public import Topology
         let faults = faults.filter { $0.ending == nil }
         for active in faults {
             active.ending = end
-            for ticket in active.tickets { self.agenda.cancel(ticket) }
+            for ticket in active.tickets { self.timers.cancel(ticket) }
         }
-        self.lift(faults.filter { $0.occurrence.liftedAt == nil })
+        self.removeFromPlan(faults.filter { $0.occurrence.liftedAt == nil })
         for active in faults { MainLoop.start { await self.unlist(active) } }
     }
 
     /// Takes the latest occurrences of these faults out of the plan.
-    private func lift(_ faults: [ActiveFault]) {
+    private func removeFromPlan(_ faults: [ActiveFault]) {
         let former = self.plan
-        for active in faults { self.plan.lift(fault: active.id) }
+        for active in faults { self.plan.removeKeepingEndpoint(fault: active.id) }
         for active in faults {
             active.occurrence.liftedAt = self.loop.now
-            guard active.fault.lasts, [.healed, .byItself].contains(active.ending) else { continue }
-            let change = self.change(of: active, from: former)
+            guard active.fault.hasDuration, [.healed, .byItself].contains(active.ending) else { continue }
+            let change = self.planChange(of: active, from: former)
             active.healProbes = self.host.probes(of: active.fault, change)
         }
         for active in faults {
             let (occurrence, scope) = (active.occurrence, former.scope(of: active.id))
-            self.host.signal(scope)
+            self.host.signalProcesses(scope)
             occurrence.lifted.open()
-            self.host.show(occurrence, of: active)
+            self.host.updateTimeline(occurrence, of: active)
             self.prober.beginWork(of: active.id)
             MainLoop.start { await self.confirmEnd(of: active, occurrence, scope) }
         }
@@ -377,18 +377,18 @@ public import Topology
 
     private func confirmEnd(
         of active: ActiveFault,
-        _ occurrence: Occurrence,
+        _ occurrence: FaultOccurrence,
         _ scope: FaultScope
     ) async {
         var lifted = scope
         if scope.hasProcesses { lifted.endpoints = [] }
         await self.deliverEnd(lifted, of: active, occurrence)
         await occurrence.applied.wait()
-        if active.fault.lasts { occurrence.endedAt = self.loop.now }
+        if active.fault.hasDuration { occurrence.endedAt = self.loop.now }
         do throws(FaultError) {
             // No replica can admit a node to a partition that a forced restart has destroyed.
-            let isLost = !active.fault.lasts && !active.preparation.losses.isEmpty
-            try await self.host.recover(scope, untilReady: !isLost)
+            let isLost = !active.fault.hasDuration && !active.preparation.losses.isEmpty
+            try await self.host.recoverNodes(scope, untilReady: !isLost)
         } catch {
             occurrence.failure = occurrence.failure ?? error
             if active.isListed, active.occurrence === occurrence { active.problem = error.message }
@@ -401,7 +401,7 @@ public import Topology
         await occurrence.startRecorded.wait()
         if occurrence.isRecorded { await self.host.record(.ended(occurrence), of: active) }
         occurrence.recovered.open()
-        self.host.show(occurrence, of: active)
+        self.host.updateTimeline(occurrence, of: active)
         self.prober.endWork(of: active.id)
     }
 
@@ -409,21 +409,21 @@ public import Topology
     private func deliverEnd(
         _ scope: FaultScope,
         of active: ActiveFault,
-        _ occurrence: Occurrence
+        _ occurrence: FaultOccurrence
     ) async {
         let earlier = active.problem
         var pause: UInt64 = 50
         while active.occurrence === occurrence, !self.host.isStopping {
-            let problems = await self.host.deliver(scope)
+            let problems = await self.host.sendPlan(scope)
             guard active.occurrence === occurrence else { return }
             guard !problems.isEmpty else { return active.problem = earlier }
             let problem = problems.joined(separator: "; ")
-            let isNews = active.problem != problem
+            let isNewProblem = active.problem != problem
             active.problem = problem
             active.healAttempt.open()
             active.healAttempt = Latch()
             active.hasFailedHeal = true
-            if isNews {
+            if isNewProblem {
                 let text = "healing \(occurrence.name) failed and is being retried: \(problem)"
                 await self.host.record(.failed(text), of: active)
             }
@@ -449,7 +449,7 @@ public import Topology
             if !active.healProof.allSatisfy(\.ok) {
                 active.problem = "some measurements do not show the expected state"
             }
-            self.host.show(occurrence, of: active)
+            self.host.updateTimeline(occurrence, of: active)
         }
         if let problem = active.problem, !self.host.isStopping {
             await self.host.record(.failed("\(active.name) has ended, but \(problem)"), of: active)
@@ -462,30 +462,30 @@ public import Topology
 
     /// The faults whose occurrence has nothing left in the plan.
     private var emptied: [ActiveFault] {
-        self.running.filter { $0.occurrence.liftedAt == nil && !self.plan.holds(fault: $0.id) }
+        self.running.filter { $0.occurrence.liftedAt == nil && !self.plan.contains(fault: $0.id) }
     }
 
     /// Applies the active faults to the members of a new topology.
     ///
     /// A node that joins an isolated region is isolated too. A fault without any target ends.
-    public func follow(_ topology: Topology) {
+    public func updateTopology(_ topology: Topology) {
         let former = self.plan
         self.plan = former.rebased(on: topology)
         for active in self.running
-        where active.occurrence.liftedAt == nil && former.holds(fault: active.id) {
+        where active.occurrence.liftedAt == nil && former.contains(fault: active.id) {
             guard let fault = try? self.resolve(active.request, leader: active.leader.current)
             else {
                 continue
             }
             active.fault = fault
-            fault.enter(active.id, as: active.occurrence.name, into: &self.plan)
+            fault.addEffects(active.id, as: active.occurrence.name, into: &self.plan)
         }
-        self.finish(self.emptied.filter { former.holds(fault: $0.id) }, as: .removed)
+        self.finish(self.emptied.filter { former.contains(fault: $0.id) }, as: .removed)
     }
 
     /// Releases a DAX node that has left the cluster from all faults.
-    public func forget(daxNode name: String) {
-        let emptied = self.plan.dax.forget(name)
+    public func remove(daxNode name: String) {
+        let emptied = self.plan.dax.removeNode(name)
         self.finish(self.running.filter { emptied.contains($0.id) }, as: .removed)
     }
 

@@ -29,7 +29,7 @@ public struct PlanChange: Sendable {
     let preparation: FaultPreparation
 }
 
-/// What was learned from the nodes before a fault started.
+/// The information collected from the nodes before a fault starts.
 public struct FaultPreparation: Sendable {
     /// The data that a forced wipe destroys, for the fault's report.
     public var losses: [Measurement] = []

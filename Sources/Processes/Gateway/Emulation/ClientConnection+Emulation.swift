@@ -11,7 +11,7 @@ extension ClientConnection {
     private static let textLengthMax = 300
 
     /// Prepares the request for routing; returns true if the emulation has taken it over.
-    func emulate(_ emulation: Emulation) -> Bool {
+    func interceptRequest(for emulation: Emulation) -> Bool {
         if self.path.hasPrefix("/moto-api") {
             self.serveMotoAPI()
             return true
@@ -24,7 +24,7 @@ extension ClientConnection {
         }
         guard let launcher = emulation.regions,
             let region = self.namedRegions.first(where: { name in
-                RegionName.isOfAWS(name)
+                RegionName.isAWSRegion(name)
                     && (launcher.isStarting(name) || self.gateway.port(of: name) == nil)
             })
         else { return false }
@@ -32,18 +32,18 @@ extension ClientConnection {
             guard self.isWaiting else { return }
             guard failure == nil, self.gateway.port(of: region) != nil else {
                 let cause = failure ?? "it did not start"
-                return self.answer(.refused(400, "Cannot add the region \(region): \(cause)"))
+                return self.fail(with: .rejected(status: 400, message: "Cannot add the region \(region): \(cause)"))
             }
-            self.route()
+            self.routeRequest()
         }
         return true
     }
 
     /// Resends a rejected request or rewrites its response; returns false if neither applies.
-    func emulate(_ emulation: Emulation, status: Int, body: ArraySlice<UInt8>) -> Bool {
+    func interceptResponse(for emulation: Emulation, status: Int, body: ArraySlice<UInt8>) -> Bool {
         let error = status == 400 ? try? JSONValue(parsing: Array(body)) : nil
         if error?.errorName == "ValidationException" {
-            return self.tolerate(error?.errorMessage ?? "", emulation)
+            return self.tolerateValidationError(error?.errorMessage ?? "", for: emulation)
         }
         for entry in self.repairs { emulation.record(entry) }
         guard status == 200 else { return false }
@@ -57,13 +57,13 @@ extension ClientConnection {
             rewritten = emulation.indexDelays?.apply(to: response, request: request, now: now)
         }
         guard let rewritten else { return false }
-        self.answer(status: 200, .amazonJSON, rewritten.serialized())
+        self.respond(status: 200, contentType: .amazonJSON, body: rewritten.serialized())
         return true
     }
 
-    private func tolerate(_ message: String, _ emulation: Emulation) -> Bool {
+    private func tolerateValidationError(_ message: String, for emulation: Emulation) -> Bool {
         let (operation, request) = (self.operationName, self.json)
-        guard self.repairs.count < Self.repairsMax, !self.isOfDashboard,
+        guard self.repairs.count < Self.repairsMax, !self.isFromDashboard,
             let (rule, remedy) = ToleranceRule.find(
                 for: emulation.settings.emulator,
                 operation: operation,
@@ -82,20 +82,20 @@ extension ClientConnection {
         switch remedy {
         case .resend(let body):
             guard self.replaceBody(with: body) else { return false }
-            self.route()
+            self.routeRequest()
         case .respond(let body):
             for entry in self.repairs { emulation.record(entry) }
-            self.answer(status: 200, .amazonJSON, body.serialized())
+            self.respond(status: 200, contentType: .amazonJSON, body: body.serialized())
         }
         return true
     }
 
     private func serveMotoAPI() {
         func respond(_ status: Int, _ text: String) {
-            self.answer(
+            self.respond(
                 status: status,
-                .json,
-                (["status": .string(text)] as JSONValue).serialized()
+                contentType: .json,
+                body: (["status": .string(text)] as JSONValue).serialized()
             )
         }
         // Launchers poll this page to learn that the server is ready.
@@ -103,7 +103,7 @@ extension ClientConnection {
         guard self.method == .post, self.path == Emulator.resetPath else {
             return respond(404, "Atoll serves only POST \(Emulator.resetPath)")
         }
-        guard !self.isOfPage else { return respond(403, "a web page cannot reset the cluster") }
+        guard !self.isFromBrowser else { return respond(403, "a web page cannot reset the cluster") }
         ClusterReset(regionPorts: self.gateway.regions.map(\.port), on: self.gateway.loop) {
             respond($0 == nil ? 200 : 500, $0.map { "the reset failed: \($0)" } ?? "ok")
         }.start()

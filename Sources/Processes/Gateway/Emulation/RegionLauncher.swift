@@ -43,7 +43,7 @@ final class RegionLauncher {
             let spec = ChangeSpec {
                 ($0.kind, $0.path, $0.text, $0.replicas) = ("file", file.path, file.text, false)
             }
-            self.call("POST", SupervisorAPI.startChange.encode(spec)) { _ in
+            self.callSupervisor("POST", SupervisorAPI.startChange.encode(spec)) { _ in
                 self.awaitChange { self.finish($0?.state == "failed" ? $0?.failures.first : nil) }
             }
         }
@@ -51,7 +51,7 @@ final class RegionLauncher {
 
     /// Waits until no membership change is in progress, and passes on the latest one.
     private func awaitChange(then resume: @escaping (ChangeStatus?) -> Void) {
-        self.call("GET", SupervisorAPI.change.encode(ChangeQuery())) { json in
+        self.callSupervisor("GET", SupervisorAPI.change.encode(ChangeQuery())) { json in
             let status: ChangeStatus? = try? json.decoded()
             guard status?.isInProgress == true else { return resume(status) }
             guard self.loop.now < self.deadline else { return self.finish("it timed out") }
@@ -59,7 +59,7 @@ final class RegionLauncher {
         }
     }
 
-    private func call(
+    private func callSupervisor(
         _ method: String,
         _ request: (target: String, body: JSONValue?),
         then resume: @escaping (JSONValue) -> Void
@@ -74,7 +74,7 @@ final class RegionLauncher {
                 return self.finish(response?.json?["error"]?.string ?? "no supervisor responds")
             }
             self.loop.timer(afterNanoseconds: Self.pollInterval) {
-                self.call(method, request, then: resume)
+                self.callSupervisor(method, request, then: resume)
             }
         }
     }

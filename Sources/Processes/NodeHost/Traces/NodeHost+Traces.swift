@@ -5,7 +5,7 @@ import Topology
 import Tracing
 
 extension NodeHost {
-    /// Nil unless requests are traced.
+    /// Creates the tracer, or returns nil if tracing is off.
     func makeTracer() -> NodeTracer? {
         guard let settings = self.options.traces else { return nil }
         return NodeTracer(

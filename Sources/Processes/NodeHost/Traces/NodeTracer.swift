@@ -6,27 +6,28 @@ import Raft
 import Topology
 import Tracing
 
-/// Makes a node's spans of what goes into its core and of what comes out.
+/// Creates a node's trace spans from the core's events and effects.
 ///
-/// A node begins no trace: it goes on with those that a request's header or another node's
-/// ``TraceMark`` names. The core only tells for whom it works (``WaitRecord``).
+/// A node never starts a trace; it continues those named by a request's header or by another node's
+/// ``PeerTraceContext``. The core only reports which request each log entry serves
+/// (``WaitRecord``).
 final class NodeTracer {
     let requests: RequestSpans
-    private let entries: EntrySpans
-    private let changes: ChangeSpans
+    private let entries: LogEntrySpans
+    private let changes: ReplicationSpans
     private let tracer: Tracer
     private let loop: EventLoop
 
     private static let sweepInterval: Nanoseconds = .seconds(5)
 
-    /// `mark` sends a mark to a node, if that can read it.
+    /// The last closure sends a trace context to a node, if that node supports it.
     init(
         _ settings: TraceSettings,
         _ member: Topology.Node,
         cluster: String,
         on loop: EventLoop,
         topology: @escaping () -> Topology,
-        mark: @escaping (TraceMark, NodeID) -> Void
+        mark: @escaping (PeerTraceContext, NodeID) -> Void
     ) {
         let region = topology().region(member.region).name
         let resource = [
@@ -38,19 +39,19 @@ final class NodeTracer {
         self.tracer = Tracer(settings, resource: resource.map { .init($0, .text($1)) }, on: loop)
         let tools = SpanTools(tracer: self.tracer, loop: loop, topology: topology, send: mark)
         self.requests = RequestSpans(tools)
-        self.entries = EntrySpans(tools)
-        self.changes = ChangeSpans(tools)
+        self.entries = LogEntrySpans(tools)
+        self.changes = ReplicationSpans(tools)
         loop.timer(afterNanoseconds: Self.sweepInterval, everyNanoseconds: Self.sweepInterval) {
-            [unowned self] in self.giveUp(isLast: false)
+            [unowned self] in self.abandonStaleSpans(isClosing: false)
         }
     }
 
     var status: NodeAPI.TraceStatus { self.tracer.status }
 
-    /// Before the core takes it in.
-    func take(_ event: Event, at now: UInt64) {
+    /// Traces an event before the core receives it.
+    func traceEvent(_ event: Event, at now: UInt64) {
         if case .operation(let operation, let origin) = event {
-            return self.requests.taken(operation, from: origin, at: now)
+            return self.requests.recordSubmission(operation, from: origin, at: now)
         }
         guard case .message(let message, let sender) = event else { return }
         switch message {
@@ -59,20 +60,21 @@ final class NodeTracer {
             switch mark.subject {
             case .call(let call): self.requests.begin(.peer(sender, call: call), parent, at: now)
             case .change(let source, let partition, let ordinal, let key):
-                let change = ChangeSpans.Change(partition: partition, ordinal: ordinal, key: key)
-                self.changes.arrived(change, from: source, parent, at: now)
+                let change = ReplicationSpans.Change(partition: partition, ordinal: ordinal, key: key)
+                self.changes.beginArrival(of: change, from: source, parent: parent, at: now)
             }
         case .raft(let partition, _, _, .appendResponse(let response)):
             guard case .matched(let index) = response.outcome else { return }
-            self.entries.matched(through: index.value, in: partition, by: sender, at: now)
-        case .replicated(let answer): self.changes.acknowledged(answer, at: now)
-        default: self.requests.heard(message, from: sender, at: now)
+            self.entries.endAppends(through: index.value, in: partition, by: sender, at: now)
+        case .replicated(let reply): self.changes.endShipments(confirmedBy: reply, at: now)
+        default: self.requests.traceMessage(message, from: sender, at: now)
         }
     }
 
-    /// A turn is committed, and these effects are about to be performed: marks go ahead of them.
-    func turnEnded(_ effects: [Effect], _ node: inout Node, at now: UInt64) {
-        for record in node.takeWaits() { self.take(record, node) }
+    /// Traces a committed turn's effects before they are performed, so that trace contexts reach
+    /// peers first.
+    func traceEffects(_ effects: [Effect], _ node: inout Node, at now: UInt64) {
+        for record in node.takeWaitRecords() { self.traceWait(record, node) }
         for effect in effects {
             switch effect {
             case .send(.raft(let partition, _, _, .append(let append)), let follower):
@@ -80,79 +82,79 @@ final class NodeTracer {
                     break
                 }
                 let indexes = first.index.value...last.index.value
-                self.entries.sent(indexes, of: partition, to: follower, at: now)
-            case .send(.replicate(let batch), let peer): self.changes.sent(batch, to: peer, at: now)
-            case .send(.replicated(let answer), let source):
-                self.changes.answered(answer, to: source, at: now)
-            default: self.requests.perform(effect, node, at: now)
+                self.entries.beginAppends(indexes, of: partition, to: follower, at: now)
+            case .send(.replicate(let batch), let peer): self.changes.recordBatchSent(batch, to: peer, at: now)
+            case .send(.replicated(let response), let source):
+                self.changes.endArrivals(confirmedBy: response, from: source, at: now)
+            default: self.requests.traceEffect(effect, node, at: now)
             }
         }
     }
 
-    private func take(_ record: WaitRecord, _ node: borrowing Node) {
+    private func traceWait(_ record: WaitRecord, _ node: borrowing Node) {
         switch record {
         case .proposed(let ticket, let party, let partition, let index, let at):
             let parents =
                 switch party {
                 case .request(let origin): self.requests.context(of: origin).map { [$0] } ?? []
-                case .changes(let source, let answer): self.changes.contexts(answer, to: source)
+                case .changes(let source, let response): self.changes.claimContexts(for: response, from: source)
                 }
-            let place = EntrySpans.Place(partition: partition, index: index)
-            self.entries.proposed(ticket, place, for: parents, at: at.nanoseconds)
+            let position = LogEntrySpans.LogPosition(partition: partition, index: index)
+            self.entries.beginEntry(ticket: ticket, position: position, for: parents, at: at.nanoseconds)
         case .ended(let ticket, let isApplied, let at):
-            let ended = self.entries.ended(ticket, isApplied: isApplied, at: at.nanoseconds)
-            guard let (place, parent) = ended, isApplied,
-                let owed = node.change(in: place.partition, at: place.index)
+            let ended = self.entries.endEntry(ticket, isApplied: isApplied, at: at.nanoseconds)
+            guard let (position, parent) = ended, isApplied,
+                let owed = node.unreplicatedChange(in: position.partition, at: position.index)
             else { return }
-            self.changes.made(owed, in: place.partition, parent, at: at.nanoseconds)
+            self.changes.beginShipments(of: owed, in: position.partition, parent: parent, at: at.nanoseconds)
         }
     }
 
-    /// Ends the spans whose ends this node is not going to see.
-    private func giveUp(isLast: Bool) {
+    /// Ends the spans that have timed out, or all spans if the node is closing.
+    private func abandonStaleSpans(isClosing isLast: Bool) {
         let now = self.loop.now
-        func before(_ patience: Nanoseconds) -> UInt64 { isLast ? .max : now - min(now, patience) }
-        self.requests.giveUp(before: before(SpanTools.patience), at: now)
-        self.entries.giveUp(before: before(SpanTools.patience), at: now)
-        self.changes.giveUpArrivals(before: before(SpanTools.patience), at: now)
-        self.changes.giveUpShipments(before: before(SpanTools.shipmentPatience), at: now)
+        func before(_ timeout: Nanoseconds) -> UInt64 { isLast ? .max : now - min(now, timeout) }
+        self.requests.abandon(before: before(SpanTools.timeout), at: now)
+        self.entries.abandon(before: before(SpanTools.timeout), at: now)
+        self.changes.abandonArrivals(before: before(SpanTools.timeout), at: now)
+        self.changes.abandonShipments(before: before(SpanTools.shipmentTimeout), at: now)
     }
 
     func close() {
-        self.giveUp(isLast: true)
+        self.abandonStaleSpans(isClosing: true)
         self.tracer.close()
     }
 }
 
-/// What all spans of a node are made with.
+/// The tracer and helpers that all of a node's span trackers share.
 struct SpanTools {
     let tracer: Tracer
     let loop: EventLoop
     let topology: () -> Topology
-    let send: (TraceMark, NodeID) -> Void
+    let send: (PeerTraceContext, NodeID) -> Void
 
-    /// Open spans of one sort; further ones are dropped.
+    /// The most open spans of one kind; further ones are dropped.
     static let openMax = 8_192
-    /// Longer than any request lasts.
-    static let patience: Nanoseconds = .seconds(30)
+    /// The timeout of a span, which is longer than any request lasts.
+    static let timeout: Nanoseconds = .seconds(30)
     /// Changes may wait for as long as regions are cut off from each other.
-    static let shipmentPatience: Nanoseconds = .seconds(900)
+    static let shipmentTimeout: Nanoseconds = .seconds(900)
 
-    /// Whether another span may be opened beside so many; if not, it is counted.
-    func hasRoom(beside count: Int) -> Bool {
-        if count >= Self.openMax { self.tracer.drop() }
+    /// Returns whether another span may be opened, and counts it as dropped if not.
+    func hasRoom(openCount count: Int) -> Bool {
+        if count >= Self.openMax { self.tracer.countDropped() }
         return count < Self.openMax
     }
 
     func name(_ node: NodeID) -> String { self.topology().node(node).name }
     func name(_ region: RegionID) -> String { self.topology().region(region).name }
 
-    func mark(_ subject: TraceMark.Subject, of span: Span, to node: NodeID) {
-        self.send(TraceMark(trace: span.context.trace, parent: span.context.span, subject), node)
+    func propagateContext(_ subject: PeerTraceContext.Subject, of span: Span, to node: NodeID) {
+        self.send(PeerTraceContext(trace: span.context.trace, parent: span.context.span, subject), node)
     }
 
-    /// Ends a span of which this node does not know how it went on.
-    func giveUp(_ span: Span, at now: UInt64) {
+    /// Ends a span with an unknown outcome.
+    func abandon(_ span: Span, at now: UInt64) {
         var span = span
         span.set(outcome: "unknown")
         self.tracer.end(span, at: now)

@@ -32,18 +32,18 @@ enum ChangeRequest {
             let (bytes, path) = (
                 Array(try text(spec.text, "text").utf8), try text(spec.path, "path")
             )
-            var wish: Topology
+            var desired: Topology
             do throws(TopologyError) {
-                wish = try Topology(yaml: bytes, path: path, defaultName: options.cluster)
+                desired = try Topology(yaml: bytes, path: path, defaultName: options.cluster)
                 if let text = options.routing {
-                    wish = try wish.routing(by: text, checksRegions: false)
+                    desired = try desired.routing(by: text, checksRegions: false)
                 }
             } catch {
                 throw ClusterError(error.description, hint: "Check it: atoll topology check FILE")
             }
-            if let delay = options.replication { wish = wish.replicating(after: delay) }
-            wish = wish.scaled(by: options.time).immediate(if: options.isImmediate)
-            self = .file(wish, text: bytes, .all, givesReplicas: spec.replicas ?? true)
+            if let delay = options.replication { desired = desired.replicating(after: delay) }
+            desired = desired.scaled(by: options.time).immediate(if: options.isImmediate)
+            self = .file(desired, text: bytes, .all, givesReplicas: spec.replicas ?? true)
         case let kind:
             throw ClusterError(
                 "unknown kind of change: \(kind)",
@@ -54,14 +54,14 @@ enum ChangeRequest {
 
     var title: String {
         switch self {
-        case .add(let count, let region, _): "add \(Figures.count(count, "node")) to \(region)"
+        case .add(let count, let region, _): "add \(DisplayFormat.count(count, "node")) to \(region)"
         case .remove(let node, let isReplaced): (isReplaced ? "replace " : "remove ") + node
-        case .file(let wish, _, _, _): "apply " + (wish.path.split(separator: "/").last ?? "")
+        case .file(let desired, _, _, _): "apply " + (desired.path.split(separator: "/").last ?? "")
         }
     }
 
     var file: (topology: Topology, text: [UInt8])? {
-        if case .file(let wish, let text, _, _) = self { (wish, text) } else { nil }
+        if case .file(let desired, let text, _, _) = self { (desired, text) } else { nil }
     }
 
     @MainLoop func plan(for telemetry: Telemetry) -> TopologyPlan {
@@ -72,21 +72,21 @@ enum ChangeRequest {
                 to: region,
                 zone: zone,
                 telemetry.cluster.topology,
-                telemetry.cluster.charter
+                telemetry.cluster.membershipRecord
             )
         case .remove(let node, let isReplaced):
             TopologyPlan(
                 removing: node,
                 isReplaced: isReplaced,
                 telemetry.cluster.topology,
-                telemetry.cluster.charter
+                telemetry.cluster.membershipRecord
             )
-        case .file(let wish, _, let scope, let givesReplicas):
+        case .file(let desired, _, let scope, let givesReplicas):
             TopologyPlan(
-                wish,
-                telemetry.cluster.charter,
+                desired,
+                telemetry.cluster.membershipRecord,
                 running: telemetry.cluster.file,
-                Holdings(telemetry.changes.census),
+                RegionTableInventory(telemetry.changes.summary),
                 nodes: scope,
                 givesReplicas: givesReplicas
             )
@@ -94,13 +94,13 @@ enum ChangeRequest {
     }
 }
 
-extension Holdings {
+extension RegionTableInventory {
     /// Collects the tables of the regions that respond.
-    fileprivate init(_ census: ChangeCensus) {
+    fileprivate init(_ summary: ClusterReplicationSummary) {
         var tables: [String: [String: [String]]] = [:]
-        for account in census.accounts where account.isPresent {
+        for account in summary.regionStates where account.isPresent {
             tables[account.name] = account.tables.mapValues { $0.regions.keys.sorted() }
         }
-        self.init(tables, strong: census.strongTables)
+        self.init(tables, strong: summary.strongTables)
     }
 }

@@ -8,44 +8,44 @@ import Primitives
 /// The state of a region's hash ring, as its nodes report it.
 struct RingReport {
     /// The response of each node that responded, by node ID.
-    let answers: [Int: NodeAPI.Ring]
+    let responses: [Int: NodeAPI.Ring]
     /// The response with the newest catalog version.
     private let latest: NodeAPI.Ring?
 
-    init(_ answers: [Int: NodeAPI.Ring]) {
-        self.answers = answers
-        self.latest = answers.values.max { $0.catalogVersion < $1.catalogVersion }
+    init(_ responses: [Int: NodeAPI.Ring]) {
+        self.responses = responses
+        self.latest = responses.values.max { $0.catalogVersion < $1.catalogVersion }
     }
 
-    var isHeard: Bool { self.latest != nil }
+    var hasResponse: Bool { self.latest != nil }
 
-    /// Whether the catalog has adopted this charter version; if not, the report is stale.
+    /// Whether the catalog has adopted this membership version; if not, the report is stale.
     func hasAdopted(_ version: UInt64) -> Bool {
         self.latest.map { $0.adoptedVersion >= version } ?? false
     }
 
     /// Whether every replica is where the ring places it.
-    var isAtRest: Bool { self.latest?.atRest == true }
+    var isBalanced: Bool { self.latest?.atRest == true }
     var movesDone: Int { Int(clamping: self.latest?.movesDone ?? 0) }
     var movesUndone: Int { Int(clamping: self.latest?.movesUndone ?? 0) }
     var movesLeft: Int { self.latest?.movesLeft ?? 0 }
 
     /// The nodes that block moves because the catalog's leader cannot reach them.
-    var awaited: [String] { self.answers.values.first(where: \.leadsCatalog)?.waitsFor ?? [] }
+    var awaited: [String] { self.responses.values.first(where: \.leadsCatalog)?.waitsFor ?? [] }
 
-    var hasLeader: Bool { self.answers.values.contains(where: \.leadsCatalog) }
+    var hasLeader: Bool { self.responses.values.contains(where: \.leadsCatalog) }
 
     /// Whether every responding node is reachable from all of its peers.
-    var isConnected: Bool { self.answers.values.allSatisfy(\.heardByAll) }
+    var isConnected: Bool { self.responses.values.allSatisfy(\.heardByAll) }
 
     /// Returns how many partitions a node leads; nil if it did not respond.
-    func leads(of id: Int) -> Int? { self.answers[id]?.leads }
+    func leaderCount(of id: Int) -> Int? { self.responses[id]?.leads }
 
     /// The number of partitions that have no leader, or one other than the preferred node.
-    var misled: Int {
-        let usurped = self.answers.values.reduce(0) { $0 + $1.leadsForOthers }
+    var misplacedLeaders: Int {
+        let usurped = self.responses.values.reduce(0) { $0 + $1.leadsForOthers }
         let lacking = (self.latest?.members ?? []).reduce(0) { sum, member in
-            guard let leads = self.leads(of: Int(member.id)) else { return sum }
+            guard let leads = self.leaderCount(of: Int(member.id)) else { return sum }
             return sum + max(0, member.preferred - leads)
         }
         return max(usurped, lacking)
@@ -64,15 +64,15 @@ struct RingReport {
 extension RingReport {
     /// Polls the running nodes of a region.
     @MainLoop init(of region: String, in processes: Processes, withGroups: Bool = false) async {
-        let nodes = processes.nodes.filter { $0.region == region && $0.answers }
+        let nodes = processes.nodes.filter { $0.region == region && $0.shouldRespond }
         let (route, body) = (
             NodeAPI.ring, NodeAPI.RingRequest { $0.groups = withGroups ? "all" : nil }
         )
-        let results = await processes.cluster.http.gather(
+        let results = await processes.cluster.http.sendAll(
             nodes.map { route.request(body, port: $0.port, timeoutMilliseconds: 1_000) }
         )
-        var answers: [Int: NodeAPI.Ring] = [:]
-        for (node, result) in zip(nodes, results) { answers[node.index] = route.response(result) }
-        self.init(answers)
+        var responses: [Int: NodeAPI.Ring] = [:]
+        for (node, result) in zip(nodes, results) { responses[node.index] = route.response(result) }
+        self.init(responses)
     }
 }

@@ -22,7 +22,7 @@ import UserText
             self.cluster.topology,
             beyond: self.cluster.options.portOffset
         )
-        let holder = Neighbours.running.first { other in
+        let holder = LocalClusterDiscovery.running.first { other in
             let ports =
                 [other.gatewayPort, other.controlPort] + other.regions.map(\.port)
                 + other.dax.map(\.port)
@@ -37,14 +37,14 @@ import UserText
     /// Reports all ports that are already in use, in one error.
     func checkPorts() async throws(ClusterError) {
         let address = self.cluster.options.address
-        try self.checkIsHere(address)
+        try self.checkIsLocalAddress(address)
         let check = PortCheck(on: self.cluster.loop)
-        let far = self.cluster.topology.hosts(portOffset: self.cluster.options.portOffset)
-        var taken = await check.taken(
-            self.cluster.ports.all(self.cluster.topology).filter { far[$0.port] == nil }
+        let remote = self.cluster.topology.hosts(portOffset: self.cluster.options.portOffset)
+        var taken = await check.conflicts(
+            self.cluster.ports.all(self.cluster.topology).filter { remote[$0.port] == nil }
         )
         if !address.isLoopback, taken.isEmpty {
-            taken = await check.taken(
+            taken = await check.conflicts(
                 self.cluster.ports.endpoints(self.cluster.topology),
                 at: address
             )
@@ -58,7 +58,7 @@ import UserText
         throw ClusterError(text, hint: self.portHint(Set(taken.map(\.port))))
     }
 
-    private func checkIsHere(_ address: ListenAddress) throws(ClusterError) {
+    private func checkIsLocalAddress(_ address: ListenAddress) throws(ClusterError) {
         do throws(LoopError) {
             try self.cluster.loop.listen(port: 0, at: address) { $0.abort() }.close()
         } catch {
@@ -70,63 +70,63 @@ import UserText
     }
 
     /// Marks the regions that have served, so that an empty disk there counts as data loss.
-    func settle() {
+    func markRegionsBootstrapped() {
         for region in Set(self.processes.nodes.filter { $0.condition == .ready }.map(\.region)) {
-            self.cluster.membership.settle(region)
+            self.cluster.membership.markBootstrapped(region)
         }
         do throws(FileError) {
-            try self.cluster.store.saveCharter()
+            try self.cluster.store.saveMembership()
         } catch {
-            self.cluster.say(self.cluster.style.yellow("warning: ") + error.description)
+            self.cluster.logLine(self.cluster.style.yellow("warning: ") + error.description)
         }
     }
 
     /// Whether a node's disk still rejects writes five seconds after its start.
     private func isStalled(_ node: NodeProcess) -> Bool {
-        node.stall != nil && self.cluster.loop.now - node.startedAt > 5_000_000_000
+        node.diskError != nil && self.cluster.loop.now - node.startedAt > 5_000_000_000
     }
 
     /// The nodes that startup waits for, which excludes joining and leaving ones.
-    private var settled: [NodeProcess] {
-        self.processes.nodes.filter { self.cluster.standing(of: $0) == .member }
+    private var fullMembers: [NodeProcess] {
+        self.processes.nodes.filter { self.cluster.memberState(of: $0) == .member }
     }
 
     /// Fails if a node has exited, unless its data is corrupt and its region keeps a majority.
-    private func checkDead() async throws(ClusterError) {
-        if let dead = self.settled.first(where: { $0.condition == .dead && !$0.isDamaged }) {
+    private func checkExitedNodes() async throws(ClusterError) {
+        if let dead = self.fullMembers.first(where: { $0.condition == .dead && !$0.hasCorruptData }) {
             throw ClusterError(
-                "\(dead.name) exited during startup: \(self.processes.ending(of: dead))",
+                "\(dead.name) exited during startup: \(self.processes.exitDescription(of: dead))",
                 hint: "Its log: \(self.cluster.directory.nodeLog(dead.name))"
             )
         }
         for region in self.cluster.regionNames {
-            let members = self.settled.filter { $0.region == region }
-            guard members.contains(where: \.isDamaged),
-                2 * members.count(where: self.isUseless) >= members.count
+            let members = self.fullMembers.filter { $0.region == region }
+            guard members.contains(where: \.hasCorruptData),
+                2 * members.count(where: self.lacksUsableData) >= members.count
             else { continue }
             // Other nodes may be about to report corruption too.
             await self.cluster.loop.sleep(milliseconds: 500)
-            throw self.unusable(region, members.filter(self.isUseless), of: members.count)
+            throw self.noQuorumError(region, members.filter(self.lacksUsableData), of: members.count)
         }
     }
 
     /// Whether a node's data is corrupt or missing.
-    private func isUseless(_ node: NodeProcess) -> Bool {
-        node.isDamaged || !self.cluster.directory.holdsData(of: node.name)
+    private func lacksUsableData(_ node: NodeProcess) -> Bool {
+        node.hasCorruptData || !self.cluster.directory.holdsData(of: node.name)
     }
 
-    private func unusable(_ region: String, _ nodes: [NodeProcess], of count: Int) -> ClusterError {
+    private func noQuorumError(_ region: String, _ nodes: [NodeProcess], of count: Int) -> ClusterError {
         let reasons = nodes.map { node in
             "\n  \(node.name): "
-                + (node.isDamaged ? self.processes.ending(of: node) : "its data is missing")
+                + (node.hasCorruptData ? self.processes.exitDescription(of: node) : "its data is missing")
         }.joined()
-        let anew = self.cluster.options.start.line(
-            without: StartCommand.aboutData,
+        let freshCommand = self.cluster.options.start.line(
+            without: StartCommand.dataResetOptions,
             adding: [("--fresh-region", region)]
         )
         let fromOthers =
             self.cluster.regionNames.count > 1
-            ? "\n  Or discard this region's data and rebuild it from the others: \(anew)" : ""
+            ? "\n  Or discard this region's data and rebuild it from the others: \(freshCommand)" : ""
         let fromCopy =
             nodes.contains { self.processes.starts.isBehind($0.name) }
             ? "If all disks of the cluster were restored from one copy, made while it was stopped: "
@@ -141,7 +141,7 @@ import UserText
 
     func waitUntilReady() async throws(ClusterError) {
         if let attachment = self.processes.attachment {
-            try await attachment.complete()
+            try await attachment.waitForNodes()
             let deadline =
                 self.cluster.loop.now + self.cluster.options.readyMilliseconds * 1_000_000
             return try await self.waitUntilGatewayServes(deadline, without: [])
@@ -150,20 +150,20 @@ import UserText
         while true {
             await self.processes.refreshReadiness()
             if self.cluster.isStopping { throw ClusterError("interrupted", hint: "") }
-            try await self.checkDead()
+            try await self.checkExitedNodes()
             guard self.processes.gateway.condition != .dead else {
                 throw ClusterError(
                     "the gateway exited during startup: "
-                        + (self.processes.gateway.lastEnd?.how ?? "?")
-                        + self.processes.tail(self.cluster.directory.gatewayLog),
+                        + (self.processes.gateway.lastExit?.how ?? "?")
+                        + self.processes.logTail(self.cluster.directory.gatewayLog),
                     hint: "Its log: \(self.cluster.directory.gatewayLog)"
                 )
             }
-            let waiting = await self.faults.starter.stillStarting(self.settled)
+            let waiting = await self.faults.starter.stillStarting(self.fullMembers)
             if waiting.isEmpty { break }
             if let stalled = waiting.first(where: { self.isStalled($0) }) {
                 throw ClusterError(
-                    "\(stalled.name) cannot write: \(stalled.stall ?? "?")",
+                    "\(stalled.name) cannot write: \(stalled.diskError ?? "?")",
                     hint: "Free disk space or fix the error above, then start again."
                 )
             }
@@ -171,16 +171,16 @@ import UserText
                 let names = waiting.map(\.name).joined(separator: ", ")
                 throw ClusterError(
                     "not ready after \(self.cluster.options.readyMilliseconds / 1000) s: \(names)"
-                        + self.processes.tail(self.cluster.directory.nodeLog(waiting[0].name)),
+                        + self.processes.logTail(self.cluster.directory.nodeLog(waiting[0].name)),
                     hint: "Their logs: \(self.cluster.directory.path)/nodes/*/node.log"
                 )
             }
             await self.cluster.loop.sleep(milliseconds: self.processes.nodes.count == 1 ? 4 : 20)
         }
         let dead = Set(
-            self.settled.filter { $0.condition != .ready && !$0.isDamaged }.map(\.region)
+            self.fullMembers.filter { $0.condition != .ready && !$0.hasCorruptData }.map(\.region)
         )
-        let lost = await self.telemetry.copies.lost()
+        let lost = await self.telemetry.replicas.lostGroups()
         guard dead.count < self.cluster.regionNames.count else {
             throw ClusterError(
                 "too many disks are lost: no region has a quorum\n  "
@@ -190,20 +190,20 @@ import UserText
             )
         }
         try await self.waitUntilGatewayServes(deadline, without: dead)
-        self.tell(lost, dead: dead)
+        self.reportLosses(lost, dead: dead)
     }
 
     /// Reports the partitions and regions that are permanently lost, and how to recover.
-    private func tell(_ lost: [LeaderlessGroups], dead: Set<String>) {
-        for groups in lost { self.cluster.note(self.cluster.style.red("lost: ") + groups.text) }
+    private func reportLosses(_ lost: [LeaderlessGroupSummary], dead: Set<String>) {
+        for groups in lost { self.cluster.logEvent(self.cluster.style.red("lost: ") + groups.text) }
         for region in self.cluster.regionNames {
             if dead.contains(region) {
-                self.cluster.say(
+                self.cluster.logLine(
                     "  \(region) is unavailable; other regions keep the writes that had replicated"
                 )
             }
             guard let groups = lost.first(where: { $0.region == region }) else { continue }
-            self.cluster.say("  " + groups.wayOut(self.cluster.renewal(of: region)))
+            self.cluster.logLine("  " + groups.recoveryHint(self.cluster.resetCommands(for: region)))
         }
     }
 
@@ -213,8 +213,8 @@ import UserText
     ) async throws(ClusterError) {
         // While any of these is absent, the gateway reports its peers as `partial`.
         let absent = self.processes.members.filter {
-            $0.condition != .ready && $0.agent != nil || $0.isDamaged
-                || self.cluster.standing(of: $0) != .member
+            $0.condition != .ready && $0.agent != nil || $0.hasCorruptData
+                || self.cluster.memberState(of: $0) != .member
         }
         while true {
             if let regions = await self.processes.gateway.poll()?.regions {
@@ -233,7 +233,7 @@ import UserText
             {
                 throw ClusterError(
                     "the gateway cannot reach every node"
-                        + self.processes.tail(self.cluster.directory.gatewayLog),
+                        + self.processes.logTail(self.cluster.directory.gatewayLog),
                     hint: "Its log: \(self.cluster.directory.gatewayLog)"
                 )
             }

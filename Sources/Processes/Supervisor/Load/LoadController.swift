@@ -5,7 +5,7 @@ import EventLoop
 import JSON
 import UserText
 
-/// Starts and stops the traffic of `atoll load`, which keeps its rate whatever the responses take.
+/// Starts and stops the traffic of `atoll load`, which keeps its rate regardless of response times.
 @MainLoop final class LoadController {
     private static let rateMax = 5_000
     private static let tickMilliseconds: UInt64 = 5
@@ -13,7 +13,7 @@ import UserText
     private let processes: Processes
     private var cluster: ClusterContext { self.processes.cluster }
     /// Serializes starts and stops.
-    private let turnstile = Turnstile()
+    private let turnstile = AsyncMutex()
     private var regions: [RegionLoad] = []
     private var latest = SupervisorAPI.LoadStatus()
     /// Grows with every stop, which ends the running loop.
@@ -27,7 +27,7 @@ import UserText
         return status
     }
 
-    /// A rejected request leaves the running traffic as it is.
+    /// Starts or replaces the traffic; a rejected request leaves the running traffic unchanged.
     func start(_ request: SupervisorAPI.LoadRequest) async throws(APIError)
         -> SupervisorAPI.LoadStatus
     {
@@ -41,8 +41,8 @@ import UserText
             throw APIError(400, "a share must be from 0 to 100 percent")
         }
         try self.cluster.check(regions: request.regions ?? self.cluster.regionNames)
-        await self.turnstile.enter()
-        defer { self.turnstile.leave() }
+        await self.turnstile.lock()
+        defer { self.turnstile.unlock() }
         let found: (description: JSONValue, regions: [String])
         do throws(ClusterError) { found = try await self.prepareTable(for: request) } catch {
             throw APIError(409, error.message, hint: error.hint)
@@ -64,8 +64,8 @@ import UserText
     }
 
     func stop() async -> SupervisorAPI.LoadStatus {
-        await self.turnstile.enter()
-        defer { self.turnstile.leave() }
+        await self.turnstile.lock()
+        defer { self.turnstile.unlock() }
         await self.halt()
         return self.status
     }
@@ -104,7 +104,7 @@ import UserText
             } catch { failure = error }
         }
         if found == nil, failure == nil, name == Workload.ownTable, let home = wanted.first {
-            found = try await client.ask("CreateTable", Self.definition, in: home)[
+            found = try await client.call("CreateTable", Self.definition, in: home)[
                 "TableDescription"
             ].map { ($0, home) }
         }
@@ -119,16 +119,16 @@ import UserText
             }
             return (description, wanted.filter(holders.contains))
         }
-        try await client.wait(for: name, in: home, replicas: [])
+        try await client.waitUntilActive(name, in: home, replicas: [])
         // Every region gets a replica, so that traffic in one region shows replication too.
         for region in self.cluster.regionNames where !holders.contains(region) {
             let update: JSONValue = [
                 "TableName": .string(name),
                 "ReplicaUpdates": [ReplicaCreation.action(in: region, of: description)],
             ]
-            _ = try await client.ask("UpdateTable", update, in: home)
-            try await client.wait(for: name, in: home, replicas: [region])
-            try await client.wait(for: name, in: region, replicas: [])
+            _ = try await client.call("UpdateTable", update, in: home)
+            try await client.waitUntilActive(name, in: home, replicas: [region])
+            try await client.waitUntilActive(name, in: region, replicas: [])
         }
         return (description, wanted)
     }

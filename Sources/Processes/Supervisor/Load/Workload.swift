@@ -1,6 +1,6 @@
 import JSON
 
-/// Makes up the reads and writes of `atoll load` for one table.
+/// Generates the reads and writes of `atoll load` for one table.
 struct Workload {
     static let ownTable = "atoll-load"
     /// Marks generated items, so that a write never replaces another item.
@@ -30,7 +30,7 @@ struct Workload {
         return Self.text(0, type: type)
     }
 
-    /// Each region has keys of its own, so that only the hot key causes conflicts.
+    /// Generates a request; each region has its own keys, so only the hot key causes conflicts.
     func request(inRegion number: Int) -> (isRead: Bool, body: JSONValue) {
         let isHot = Int.random(in: 0..<100) < self.hotPercent
         let id = isHot ? 0 : number * Self.keysPerRegion + .random(in: 1...Self.keysPerRegion)

@@ -13,23 +13,23 @@ import UserText
     private static let keyBytesMax = 4_096
     private static let hashDigits = 16
 
-    let partitions: PartitionDesk
+    let partitions: PartitionAdminController
     private var cluster: ClusterContext { self.partitions.processes.cluster }
 
     func ring(_ filter: SupervisorAPI.TableFilter) async throws(APIError) -> SupervisorAPI.Ring {
         let region = filter.region ?? self.cluster.regionNames[0]
         try self.cluster.check(regions: [region])
-        let report = await self.partitions.look(table: filter.table, region: region).first
+        let report = await self.partitions.poll(table: filter.table, region: region).first
         let tables = report?.latest == nil ? nil : report?.listing
         if let table = filter.table, tables?.isEmpty == true {
-            throw PartitionDesk.missing(table, region)
+            throw PartitionAdminController.tableNotFound(table, in: region)
         }
         var (replicas, leads) = ([String: Int](), [String?: Int]())
         for partition in (tables ?? []).flatMap(\.partitions) {
             for node in partition.nodes { replicas[node, default: 0] += 1 }
             leads[partition.leader, default: 0] += 1
         }
-        let shares = HashRing(self.cluster.charter.ringMembers(of: region, [.joining, .member]))
+        let shares = HashRing(self.cluster.membershipRecord.ringMembers(of: region, in: [.joining, .member]))
             .ownership()
         var ring = SupervisorAPI.Ring {
             ($0.region, $0.tables, $0.limits) = (region, tables, report?.latest?.limits)
@@ -40,7 +40,7 @@ import UserText
             node.state =
                 report?.responders.contains(process.name) == true
                 ? "up" : process.state(report: nil).text
-            node.membership = self.cluster.standing(of: process).rawValue
+            node.membership = self.cluster.memberState(of: process).rawValue
             node.partsPerMillion =
                 shares.first { Int($0.node.index) == process.index }?.partsPerMillion ?? 0
             if tables != nil {
@@ -62,7 +62,7 @@ import UserText
         var location = SupervisorAPI.Location {
             ($0.table, $0.index, $0.key) = (request.table, request.index, request.key)
         }
-        for report in await self.partitions.look(
+        for report in await self.partitions.poll(
             table: request.table,
             region: nil,
             key: request.key
@@ -101,6 +101,6 @@ import UserText
             throw APIError(503, "no node in \(region) responds", hint: "See atoll status.")
         }
         let name = request.table + (request.index.map { " with the global index " + $0 } ?? "")
-        throw PartitionDesk.missing(Escape.terminal(name), nil)
+        throw PartitionAdminController.tableNotFound(Escape.terminal(name), in: nil)
     }
 }

@@ -6,19 +6,19 @@ import EventLoop
 
 extension Supervisor {
     func addClusterRoutes(to router: inout Router) {
-        let snapshots = SnapshotDesk(faults: self.faults, desk: self.changes)
-        let upgrade = Upgrade(faults: self.faults, desk: self.changes)
+        let snapshots = ClusterSnapshotController(faults: self.faults, changes: self.changes)
+        let upgrade = RollingUpgrade(faults: self.faults, changes: self.changes)
         let conflict = { (error: APIError) in APIError(409, error.message) }
         router.add(SupervisorAPI.change) { (query, _) throws(APIError) in
             try self.changes.status(of: query.id)
         }
         router.add(SupervisorAPI.planChange, invalid: conflict) {
             (spec, _) async throws(APIError) in
-            try await self.changes.submit(spec, isTrial: true)
+            try await self.changes.submit(spec, isDryRun: true)
         }
         router.add(SupervisorAPI.startChange, invalid: conflict) {
             (spec, _) async throws(APIError) in
-            try await self.changes.submit(spec, isTrial: false)
+            try await self.changes.submit(spec, isDryRun: false)
         }
         router.add(SupervisorAPI.saveSnapshot) { (request, _) async throws(APIError) in
             try await snapshots.save(request)
@@ -28,7 +28,7 @@ extension Supervisor {
         }
         router.add(SupervisorAPI.upgrade, invalid: conflict) {
             (request, http) async throws(APIError) in
-            try await upgrade.perform(request, isWanted: http.isWanted)
+            try await upgrade.perform(request, isWanted: http.isClientWaiting)
         }
         router.add(SupervisorAPI.shutdown) { _, _ in
             // The delay lets the response go out before the port closes.

@@ -7,19 +7,19 @@ import Timeline
 
 extension Supervisor {
     func addDashboardRoutes(to router: inout Router) {
-        router.add(SupervisorAPI.filmSize) { _, _ in
+        router.add(SupervisorAPI.timelineSize) { _, _ in
             SupervisorAPI.FilmSize {
-                $0.bytes = self.timeline.camera.film.momentBytes
+                $0.bytes = self.timeline.sampler.recording.sampleBytes
                 $0.conflictBytes = self.telemetry.conflicts.bytes
                 $0.metricBytes = self.services.monitoring.metricBytes
             }
         }
-        router.add(SupervisorAPI.createSample) { _, _ in await self.timeline.camera.makeSample() }
+        router.add(SupervisorAPI.createSample) { _, _ in await self.timeline.sampler.createSampleItem() }
         router.add(SupervisorAPI.writeSample) { (request, _) async throws(APIError) in
             try await self.timeline.writeSample(request)
         }
         router.add(SupervisorAPI.showExperiment) { (experiment, _) async throws(APIError) in
-            guard self.timeline.camera.take(experiment: experiment) else {
+            guard self.timeline.sampler.updateExperiment(experiment) else {
                 throw APIError(409, "the dashboard is showing another run that has not finished")
             }
             return Acknowledgment()

@@ -56,7 +56,7 @@ extension Supervisor {
                 hint: "Use an SDK, or one of \(Self.operations.joined(separator: ", "))."
             )
         }
-        var question = HTTPClient.Question(
+        var query = HTTPClient.DynamoDBCall(
             request.operation,
             request.request,
             port: cluster.ports.gateway
@@ -70,22 +70,22 @@ extension Supervisor {
                     hint: "Start a cluster with caches: atoll up cached"
                 )
             }
-            question.port = cache.port
+            query.port = cache.port
         } else if !request.asClient {
-            question.target = "/?\(GatewayAPI.dashboardParameter)=\(request.region)"
-            question.isControl = true
+            query.target = "/?\(GatewayAPI.dashboardParameter)=\(request.region)"
+            query.isControl = true
         } else if let region = cluster.topology.presentRegions.first(where: {
             $0.name == request.region
         }) {
-            question.port = cluster.ports.regions[Int(region.id.rank)]
+            query.port = cluster.ports.regions[Int(region.id.rank)]
         }
         let start = cluster.loop.now
-        let result = await cluster.http.dynamoDB([question])[0]
+        let result = await cluster.http.dynamoDB([query])[0]
         return .init {
             $0.latencyUs = (cluster.loop.now - start) / 1_000
             switch result {
-            case .success(let answer):
-                ($0.status, $0.body) = (answer.status, answer.json ?? .null)
+            case .success(let response):
+                ($0.status, $0.body) = (response.status, response.json ?? .null)
                 $0.error = $0.body.errorName
             case .failure(let failure):
                 let reason = failure == .timedOut ? "timed out" : failure.description

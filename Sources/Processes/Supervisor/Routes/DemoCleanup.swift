@@ -29,14 +29,14 @@ extension Supervisor {
         }
         try self.cluster.check(regions: demo.regions)
         // This fails if there is no cache, and then there is nothing to flush.
-        _ = try? await self.telemetry.cacheDesk.flush(.init { $0.table = demo.table })
+        _ = try? await self.telemetry.cacheController.flush(.init { $0.table = demo.table })
         let loop = self.cluster.loop
         let deadline = loop.now + .seconds(Self.demoCleanupSeconds)
-        while let obstacle = try await self.advanceDeletion(demo) {
+        while let blocker = try await self.advanceDeletion(demo) {
             guard loop.now < deadline else {
                 throw APIError(
                     503,
-                    "cannot delete \(Escape.terminal(demo.table)): \(obstacle)",
+                    "cannot delete \(Escape.terminal(demo.table)): \(blocker)",
                     hint: "Heal the active faults, and try again."
                 )
             }

@@ -14,7 +14,7 @@ extension Supervisor {
         }
         router.add(SupervisorAPI.injectFault, invalid: Self.invalidFault) {
             (request, http) async throws(APIError) in
-            try await faults.inject(request, isWanted: http.isWanted)
+            try await faults.inject(request, isWanted: http.isClientWaiting)
         }
         for route in [SupervisorAPI.heal, SupervisorAPI.healFault] {
             router.add(route) { (request, _) async throws(APIError) in
@@ -26,10 +26,10 @@ extension Supervisor {
             try await faults.healAll()
         }
         router.add(SupervisorAPI.pending) { (request, _) async throws(APIError) in
-            try await PendingController(faults).list(request)
+            try await PendingChangesController(faults).list(request)
         }
         router.add(SupervisorAPI.deliver) { (request, _) async throws(APIError) in
-            try await PendingController(faults).deliver(request)
+            try await PendingChangesController(faults).deliver(request)
         }
     }
 

@@ -11,7 +11,7 @@ extension Supervisor {
             await self.telemetry.latestConflicts(request)
         }
         router.add(SupervisorAPI.conflict) { (request, _) async throws(APIError) in
-            try await self.telemetry.conflicts.one(request.id)
+            try await self.telemetry.conflicts.conflict(withID: request.id)
         }
         router.add(SupervisorAPI.transactions) { _, _ in await self.telemetry.transactions() }
         for (route, isVerify) in [(SupervisorAPI.diff, false), (SupervisorAPI.verify, true)] {

@@ -12,17 +12,17 @@ import Timeline
 
 /// Serves the control port: the dashboard, Prometheus, the hosted services and the control API.
 extension Supervisor {
-    func answer(_ request: ControlRequest, _ router: Router) async -> ServerAnswer {
-        if !request.isRemote, let page = self.page(request) { return page }
+    func respond(to request: ControlRequest, router: Router) async -> ServerResponse {
+        if !request.isRemote, let page = self.dashboardPage(request) { return page }
         if request.method != .get, self.processes.hosts != nil,
-            let error = AttachedLimits.refusal(of: request.path)
+            let error = AttachedLimits.rejection(of: request.path)
         {
-            return .control(ControlAnswer(error.status, error.json))
+            return .control(ControlResponse(error.status, error.json))
         }
         return await router.respond(to: request)
     }
 
-    var reporter: StatusReporter { StatusReporter(faults: self.faults, desk: self.changes) }
+    var reporter: StatusReporter { StatusReporter(faults: self.faults, changes: self.changes) }
 
     func makeRouter() -> Router {
         var router = Router()
@@ -58,11 +58,11 @@ extension Supervisor {
         router.allowRemote(SupervisorAPI.collectUsage)
     }
 
-    private func page(_ request: ControlRequest) -> ServerAnswer? {
+    private func dashboardPage(_ request: ControlRequest) -> ServerResponse? {
         if request.method == .get, request.path == "/page/demos.json" {
             return .file(DemoFiles.catalog.serialized(), .json)
         }
-        return self.timeline.page(request, token: self.server?.pageGuard.token ?? "")
+        return self.timeline.serveDashboard(request, token: self.server?.pageGuard.token ?? "")
     }
 
     private func addFaultParser(to router: inout Router) {
@@ -81,16 +81,16 @@ extension Supervisor {
         router.addRaw(Routes.metrics, mediaType: "text/plain") { _ in
             .file(Array(await self.reporter.scrape().text.utf8), .text)
         }
-        router.addRaw(Route<NoParameters, JSONValue>(.post, ServiceDesk.path, "")) {
-            .service(await self.services.answer($0))
+        router.addRaw(Route<NoParameters, JSONValue>(.post, AWSServiceRouter.path, "")) {
+            .service(await self.services.respond(to: $0))
         }
-        let page: @MainLoop (ControlRequest) async -> ServerAnswer = {
-            guard let page = self.page($0) else { preconditionFailure("no page at \($0.path)") }
+        let page: @MainLoop (ControlRequest) async -> ServerResponse = {
+            guard let page = self.dashboardPage($0) else { preconditionFailure("no page at \($0.path)") }
             return page
         }
-        router.addRaw(SupervisorAPI.film, handler: page)
-        router.addRaw(Routes.liveFilm, mediaType: "text/event-stream", handler: page)
-        router.addRaw(Routes.moment, mediaType: "text/html", handler: page)
+        router.addRaw(SupervisorAPI.timeline, handler: page)
+        router.addRaw(Routes.liveTimeline, mediaType: "text/event-stream", handler: page)
+        router.addRaw(Routes.timelinePage, mediaType: "text/html", handler: page)
     }
 }
 
@@ -110,12 +110,12 @@ private enum Routes {
         "/metrics",
         "Returns the metrics in Prometheus's text format."
     )
-    static let liveFilm = Route<LiveFilmQuery, String>(
+    static let liveTimeline = Route<LiveFilmQuery, String>(
         .get,
         "/v1/film/live",
         "Streams the dashboard's recording as server-sent events, without end."
     )
-    static let moment = Route<MomentQuery, String>(
+    static let timelinePage = Route<MomentQuery, String>(
         .get,
         "/v1/moment",
         "Returns the dashboard's recording as a self-contained HTML page."

@@ -18,31 +18,31 @@ extension Supervisor {
                     query: http.query,
                     body: http.body
                 )
-                let begun = try await self.telemetry.partitions.reshape(request, isMerge: false)
-                return .control(ControlAnswer(200, JSONValue(encoding: begun)))
+                let begun = try await self.telemetry.partitions.splitOrMerge(request, isMerge: false)
+                return .control(ControlResponse(200, JSONValue(encoding: begun)))
             } catch {
                 let body = error.status == 202 ? error.details : error.json
-                return .control(ControlAnswer(error.status, body))
+                return .control(ControlResponse(error.status, body))
             }
         }
         router.add(SupervisorAPI.mergePartitions) { (request, _) async throws(APIError) in
-            try await self.telemetry.partitions.reshape(request, isMerge: true)
+            try await self.telemetry.partitions.splitOrMerge(request, isMerge: true)
         }
         router.add(SupervisorAPI.daxUse) { (request, _) async throws(APIError) in
-            try await self.telemetry.cacheDesk.use(in: request.region)
+            try await self.telemetry.cacheController.usage(in: request.region)
         }
         router.add(SupervisorAPI.flushDax) { (request, _) async throws(APIError) in
-            try await self.telemetry.cacheDesk.flush(request)
+            try await self.telemetry.cacheController.flush(request)
         }
         router.add(SupervisorAPI.traffic) { request, _ in await self.telemetry.traffic(request) }
         router.add(SupervisorAPI.capacity) { (request, _) async throws(APIError) in
             let regions = request.region.map { [$0] } ?? self.cluster.regionNames
             try self.cluster.check(regions: regions)
             let (usage, scale) = (self.telemetry.usage, self.cluster.topology.tables.capacity)
-            return try await CapacityReport.answer(request, usage, regions: regions, scale: scale)
+            return try await CapacityReport.respond(to: request, usage: usage, regions: regions, scale: scale)
         }
         router.add(SupervisorAPI.collectUsage) { _, _ in
-            await self.telemetry.caches.count()
+            await self.telemetry.caches.pollCounters()
             await self.telemetry.usage.collect(withKeys: false)
             return Acknowledgment()
         }

@@ -12,9 +12,9 @@ import UserText
 
 extension Startup {
     /// Reapplies the faults of a loaded snapshot, before the nodes begin to replicate.
-    func complete(_ arrival: Arrival) async throws(ClusterError) {
+    func finishSnapshotLoad(_ arrival: SnapshotStartup) async throws(ClusterError) {
         let deadline = self.cluster.loop.now + 3_000_000_000
-        while await !self.telemetry.copies.look().leaderless.allSatisfy(\.isLost),
+        while await !self.telemetry.replicas.fetchReport().leaderless.allSatisfy(\.isLost),
             self.cluster.loop.now < deadline
         {
             await self.cluster.loop.sleep(milliseconds: 10)
@@ -35,7 +35,7 @@ extension Startup {
             } catch {
                 let text = "cannot reapply a fault from the snapshot: " + error.message
                 let line = Escape.terminal(text, max: .max)
-                self.cluster.note(self.cluster.style.yellow("warning: ") + line)
+                self.cluster.logEvent(self.cluster.style.yellow("warning: ") + line)
             }
         }
         self.faults.scheduler.holdReplication(of: [])
@@ -48,8 +48,8 @@ extension Startup {
             if problems.isEmpty { break }
         }
         if let problem = problems.first { throw ClusterError(problem, hint: "Start it again.") }
-        let elapsed = Figures.duration(self.cluster.loop.now - self.cluster.startedAt)
-        self.cluster.note(
+        let elapsed = DisplayFormat.duration(self.cluster.loop.now - self.cluster.startedAt)
+        self.cluster.logEvent(
             "loaded snapshot \(Escape.terminal(arrival.name)); ready after \(elapsed)"
         )
     }

@@ -13,7 +13,7 @@ import Topology
 /// Combines the reports of all components into the status and the Prometheus metrics.
 @MainLoop struct StatusReporter {
     let faults: FaultController
-    let desk: ChangeDesk
+    let changes: ClusterChangeController
     private var telemetry: Telemetry { self.faults.telemetry }
     private var processes: Processes { self.faults.processes }
     private var cluster: ClusterContext { self.faults.cluster }
@@ -21,14 +21,14 @@ import Topology
     func status() async -> ClusterStatus {
         await self.processes.refreshReadiness()
         // Poll concurrently: a hung process delays each of these by a second.
-        async let changes = self.telemetry.changes.look()
-        async let copyReport = self.telemetry.lookAtCopies()
+        async let changes = self.telemetry.changes.poll()
+        async let copyReport = self.telemetry.pollReplicaHealth()
         async let gatewayReport = self.processes.gateway.status()
         async let streams = self.telemetry.streams()
         async let route = self.processes.routes.routing()
         async let daxReport = self.processes.dax.status()
         async let hits: Void = self.faults.refreshHits(timeoutMilliseconds: 1_000)
-        let answers = await self.processes.poll(NodeAPI.status, timeoutMilliseconds: 1_000)
+        let responses = await self.processes.poll(NodeAPI.status, timeoutMilliseconds: 1_000)
         let (copies, gateway, dax, _) = await (copyReport, gatewayReport, daxReport, changes)
         let leaderless = copies.leaderless
         let withoutCatalog = leaderless.regionsWithoutCatalog
@@ -39,7 +39,7 @@ import Topology
                 return self.status(
                     of: node,
                     // The node may have joined after the poll began.
-                    index < answers.count ? answers[index] : nil,
+                    index < responses.count ? responses[index] : nil,
                     hasCatalog: !withoutCatalog.contains(node.region)
                 )
             }
@@ -49,13 +49,13 @@ import Topology
                     region.name, self.cluster.ports.regions[rank], nodes
                 )
                 $0.outage = self.processes.plan.endpoint(of: rank).outage
-                $0.unled = copies.unavailable(in: region.name)
-                $0.tables = self.telemetry.changes.census.tableNames(in: region.name)
+                $0.unled = copies.unavailableGroupIDs(in: region.name)
+                $0.tables = self.telemetry.changes.summary.tableNames(in: region.name)
             }
         }
         let (cluster, nodes) = (self.cluster, self.processes.nodes)
         let strong = StrongTable.all(in: regions)
-        let cuts = self.processes.hosts?.cuts(among: nodes, answers) ?? []
+        let cuts = self.processes.hosts?.networkPartitions(among: nodes, statuses: responses) ?? []
         var status = ClusterStatus()
         (status.cluster, status.topology) = (cluster.options.cluster, cluster.topology.path)
         (status.hosts, status.cuts) = (self.processes.hosts?.status(nodes) ?? [], cuts)
@@ -64,16 +64,16 @@ import Topology
         (status.gateway, status.gatewayRuns) = (gateway, gateway.pid != nil)
         (status.regions, status.dax, status.strong) = (regions, dax, strong.map(\.status))
         status.programs = self.processes.programs.status(
-            zip(nodes, answers).filter { !$0.0.isGone }.map { ($0.name, $1) }
+            zip(nodes, responses).filter { !$0.0.isGone }.map { ($0.name, $1) }
         )
-        (status.change, status.time) = (self.desk.latest, cluster.topology.tables.time.factor)
+        (status.change, status.time) = (self.changes.latest, cluster.topology.tables.time.factor)
         status.replication = cluster.topology.replication.text
         status.leaderless = self.status(of: leaderless)
-        status.phase = ClusterWord.text(
+        status.phase = ClusterHealthLabel.text(
             phase: cluster.phase.rawValue,
             of: status,
             isImpaired: !status.leaderless.isEmpty || !cuts.isEmpty
-                || strong.contains(where: \.isRefusing)
+                || strong.contains(where: \.isRejecting)
         )
         status.route = await route
         status.stranded = self.telemetry.stranded()
@@ -87,10 +87,10 @@ import Topology
     }
 
     /// Combines the state of a node's process with the node's own report.
-    private func status(of node: NodeProcess, _ answer: NodeAPI.Status?, hasCatalog: Bool)
+    private func status(of node: NodeProcess, _ response: NodeAPI.Status?, hasCatalog: Bool)
         -> ClusterStatus.Node
     {
-        var state = node.state(report: answer)
+        var state = node.state(report: response)
         state.hasCatalog = hasCatalog
         // Programs that use the deprecated "fault pause" expect the state "paused".
         let holders = self.processes.plan.faults(keeping: node.index, .stopped)
@@ -101,39 +101,39 @@ import Topology
             }
         return ClusterStatus.Node {
             ($0.name, $0.zone, $0.port, $0.pid) = (node.name, node.node.zone, node.port, node.pid)
-            $0.standing = self.cluster.standing(of: node).rawValue
+            $0.standing = self.cluster.memberState(of: node).rawValue
             ($0.state, $0.wiped) = (isPaused ? "paused" : state.text, node.isErased)
-            ($0.lastExit, $0.report, $0.copies) = (node.lastExit, answer, node.filling)
+            ($0.lastExit, $0.report, $0.copies) = (node.lastExit, response, node.rebuildProgress)
         }
     }
 
     /// Returns the progress of node rebuilds, and what blocks them.
-    func copyStatus() async -> CopyStatus {
-        let leaderless = self.status(of: await self.telemetry.lookAtCopies().leaderless)
+    func rebuildStatus() async -> CopyStatus {
+        let leaderless = self.status(of: await self.telemetry.pollReplicaHealth().leaderless)
         let nodes = self.processes.members.map { node in
             CopyStatus.Node {
                 ($0.name, $0.region) = (node.name, node.region)
-                ($0.copies, $0.heldBy) = (node.filling, self.holders(of: node))
+                ($0.copies, $0.heldBy) = (node.rebuildProgress, self.blockingFaults(of: node))
             }
         }
         return CopyStatus { ($0.nodes, $0.leaderless) = (nodes, leaderless) }
     }
 
     private func status(of groups: [LeaderlessGroup]) -> [LeaderlessStatus] {
-        LeaderlessGroups.told(of: groups).map {
-            $0.status(renewal: self.cluster.renewal(of: $0.region))
+        LeaderlessGroupSummary.summarize(groups).map {
+            $0.status(resetCommands: self.cluster.resetCommands(for: $0.region))
         }
     }
 
     /// The faults that keep a node from running.
-    private func holders(of node: NodeProcess) -> [String] {
+    private func blockingFaults(of node: NodeProcess) -> [String] {
         self.processes.plan.process(of: node.index).map { effect in
             self.processes.plan.faults(keeping: node.index, effect).map { "f\($0)" }
         } ?? []
     }
 
     /// Collects the Prometheus metrics.
-    func scrape() async -> Scrape {
+    func scrape() async -> PrometheusScrape {
         async let collected: Void = self.telemetry.usage.collect(withKeys: false)
         let status = await self.status()
         await collected

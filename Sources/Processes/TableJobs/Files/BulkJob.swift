@@ -4,20 +4,20 @@ import ImportExportFormats
 import JSON
 import Primitives
 
-/// Puts the items of some objects into a table that is in use.
+/// Writes the items in S3 objects to a live table.
 ///
-/// Writes go in rounds. One ends before the next begins, and has no key twice, so that of two
-/// records with one key the later stays, and what was done is a beginning of the input.
+/// Writes run in sequential rounds, and no round contains a key twice. The later of two records
+/// with the same key therefore wins, and the completed rounds are a prefix of the input.
 struct BulkJob {
-    private static let roundItemsMax = RequestWaves.widthMax * BulkWriter.batchItemsMax
+    private static let roundItemsMax = ParallelNodeClient.concurrencyMax * BulkWriter.batchItemsMax
     private static let roundUnitsMax = 2_048
 
     private let context: JobContext
     private let table: String
-    private let rules: ItemRules
-    /// `MaxWriteRequestUnits`, a second.
+    private let rules: ImportItemValidator
+    /// The limit `MaxWriteRequestUnits`, per second.
     private let rate: Int
-    private var input: InputObjects
+    private var input: InputObjectReader
     private var writer: BulkWriter
     private var reports: BulkReports
 
@@ -25,17 +25,17 @@ struct BulkJob {
     private var roundKeys: Set<ItemKey> = []
     private var roundUnits = 0
     private var nextRoundAt = Instant.zero
-    /// Of each object that was opened.
-    private var processed: [(status: BulkLayout.Status, records: Int)] = []
+    /// The status and record count of each opened object.
+    private var processed: [(status: BulkReportLayout.Status, records: Int)] = []
     private var processedCount = 0
-    private var refusals = Refusals()
+    private var rejections = RejectedRecordLog()
 
     static func run(_ context: JobContext) throws(JobFailure) -> JSONValue {
-        Cancellation.listen()
+        Cancellation.blockSignal()
         var job = try BulkJob(context)
         var failure: JobFailure?
         do throws(JobFailure) {
-            for number in job.input.objects.indices { try job.put(object: number) }
+            for number in job.input.objects.indices { try job.ingest(object: number) }
         } catch {
             failure = error
         }
@@ -55,13 +55,13 @@ struct BulkJob {
     }
 
     private init(_ context: JobContext) throws(JobFailure) {
-        let target = try TargetTable(context.order["target"] ?? .null)
+        let target = try TargetTable(context.spec["target"] ?? .null)
         let source = context.request["InputS3Configuration"]
         self.context = context
         self.table = target.known.name
-        self.rules = try target.rules(context)
+        self.rules = try target.itemRules(context)
         self.rate = max(1_024, context.request["MaxWriteRequestUnits"]?.int ?? .max)
-        self.input = try InputObjects(
+        self.input = try InputObjectReader(
             source,
             format: source?["InputFormat"] == "ION" ? .ion : .json,
             compression: source?["InputCompressionType"],
@@ -72,19 +72,19 @@ struct BulkJob {
         self.reports = try BulkReports(region: target.region, context)
     }
 
-    private mutating func put(object number: Int) throws(JobFailure) {
-        try self.awaitTurn()
+    private mutating func ingest(object number: Int) throws(JobFailure) {
+        try self.waitForRateLimit()
         self.input.open(number)
         self.processed.append((.unknown, 0))
-        var status = BulkLayout.Status.whole
+        var status = BulkReportLayout.Status.complete
         while let entry = try self.input.next() {
             switch entry {
             case .put(let record):
                 try self.add(record)
-            case .refused(let message):
-                self.refuse(message, at: self.input.place, item: nil)
+            case .rejected(let message):
+                self.reject(message, at: self.input.position, item: nil)
             case .stopped(let message):
-                self.refuse(message, at: self.input.place, item: nil)
+                self.reject(message, at: self.input.position, item: nil)
                 status = .partial
             }
             guard
@@ -93,7 +93,7 @@ struct BulkJob {
             else { continue }
             try self.endRound()
             self.processed[number] = (.partial, self.input.recordCount)
-            try self.awaitTurn()
+            try self.waitForRateLimit()
             self.processed[number] = (.unknown, 0)
         }
         try self.endRound()
@@ -103,26 +103,26 @@ struct BulkJob {
     private mutating func add(_ record: PutRecord) throws(JobFailure) {
         let key: ItemKey
         do throws(ServiceError) {
-            key = try self.rules.key(of: record.item)
+            key = try self.rules.validatedKey(of: record.item)
         } catch {
             let item = record.item.isTooLarge ? nil : record.item
-            return self.refuse(error.message, at: self.input.place, item: item)
+            return self.reject(error.message, at: self.input.position, item: item)
         }
         if self.roundKeys.contains(key) { try self.flush() }
         self.roundKeys.insert(key)
-        self.round.append(.init(record: record, key: key, place: self.input.place))
+        self.round.append(.init(record: record, key: key, position: self.input.position))
         self.roundUnits += (record.item.size + 1_023) / 1_024
     }
 
-    private mutating func refuse(_ message: String, at place: RecordPlace, item: Item?) {
+    private mutating func reject(_ message: String, at position: InputRecordPosition, item: Item?) {
         self.processedCount += 1
-        self.refusals.add(message, at: place)
-        self.reports.add(.errors, message, at: place, new: item)
+        self.rejections.add(message, at: position)
+        self.reports.add(.errors, message, at: position, new: item)
     }
 
     private mutating func flush() throws(JobFailure) {
         defer {
-            for (write, outcome) in self.writer.outcomes { self.enter(outcome, of: write) }
+            for (write, outcome) in self.writer.outcomes { self.recordOutcome(outcome, of: write) }
             self.writer.outcomes = []
             self.round.removeAll(keepingCapacity: true)
             self.roundKeys.removeAll(keepingCapacity: true)
@@ -130,19 +130,19 @@ struct BulkJob {
         try self.writer.perform(self.round)
     }
 
-    private mutating func enter(_ outcome: BulkWriter.Outcome, of write: BulkWriter.Write) {
+    private mutating func recordOutcome(_ outcome: BulkWriter.Outcome, of write: BulkWriter.Write) {
         switch outcome {
         case .written:
             self.processedCount += 1
-        case .refused(let message):
-            self.refuse(message, at: write.place, item: nil)
+        case .rejected(let message):
+            self.reject(message, at: write.position, item: nil)
         case .conditionFailed(let old):
             self.processedCount += 1
             let message = "The conditional request failed"
             self.reports.add(
                 .conditions,
                 message,
-                at: write.place,
+                at: write.position,
                 new: write.record.item,
                 old: old
             )
@@ -153,25 +153,25 @@ struct BulkJob {
         self.nextRoundAt = self.nextRoundAt + .seconds(UInt64(self.roundUnits)) / UInt64(self.rate)
         self.roundUnits = 0
         try self.flush()
-        self.context.progress(
+        self.context.reportProgress(
             self.input.progress.adding([
-                "items": .integer(self.processedCount), "errors": .integer(self.refusals.count),
+                "items": .integer(self.processedCount), "errors": .integer(self.rejections.count),
                 "counts": self.counts,
             ])
         )
     }
 
-    /// Time that was lost is not made up for.
-    private mutating func awaitTurn() throws(JobFailure) {
+    /// Waits until the next round may start; the job does not burst to make up for lost time.
+    private mutating func waitForRateLimit() throws(JobFailure) {
         let now = self.context.now
         self.nextRoundAt = max(self.nextRoundAt, now)
-        try Cancellation.check(for: self.nextRoundAt.since(now))
+        try Cancellation.sleepUnlessCancelled(for: self.nextRoundAt.since(now))
     }
 
     private var counts: JSONValue {
         [
             "ProcessedItemCount": .integer(self.processedCount),
-            "FailedItemCount": .integer(self.refusals.count),
+            "FailedItemCount": .integer(self.rejections.count),
             "ProcessedInputBytes": .integer(self.input.processedBytes),
             "TotalInputBytes": .integer(self.input.totalBytes),
             "BulkOperationUsage": self.writer.usage.json(table: self.table),
@@ -184,11 +184,11 @@ struct BulkJob {
             if let failure {
                 failure.code == Cancellation.failure.code ? "CANCELLED" : "FAILED"
             } else {
-                self.refusals.count == 0 ? "COMPLETED" : "COMPLETED_WITH_ERRORS"
+                self.rejections.count == 0 ? "COMPLETED" : "COMPLETED_WITH_ERRORS"
             }
         result["FailureCode"] = failure.map { .string($0.code) }
         result["FailureMessage"] = failure.map { .string($0.message) }
-        result["refusals"] = .array(self.refusals.first)
+        result["refusals"] = .array(self.rejections.first)
         return result
     }
 }

@@ -3,21 +3,21 @@ import ImportExportFormats
 import JSON
 import ObjectStore
 
-/// What a bulk put leaves in its output bucket: the reports that were asked for, and a manifest.
+/// Writes a bulk put's requested reports and its manifest to the output bucket.
 ///
-/// As on the service, a bucket that takes nothing does not stop the writes; it fails the operation
-/// at its end.
+/// As in DynamoDB, an unwritable bucket does not stop the writes; it fails the operation at the
+/// end.
 struct BulkReports {
-    private let layout: BulkLayout
-    /// Nil where the request names none.
+    private let layout: BulkReportLayout
+    /// The output bucket, or nil if the request names none.
     private var bucket: (any Bucket)?
-    private var reports: [BulkLayout.Report: GzipObjects] = [:]
+    private var reports: [BulkReportLayout.Report: GzipObjectWriter] = [:]
     private var failure: JobFailure?
 
     init(region: String, _ context: JobContext) throws(JobFailure) {
         let output = context.request["OutputS3Configuration"]
-        let layout = BulkLayout(
-            arn: context.order["bulkOperationArn"]?.string ?? "",
+        let layout = BulkReportLayout(
+            arn: context.spec["bulkOperationArn"]?.string ?? "",
             prefix: output?["S3KeyPrefix"]?.string,
             inputBucket: context.request["InputS3Configuration"]?["S3Bucket"]?.string ?? ""
         )
@@ -25,16 +25,16 @@ struct BulkReports {
         guard output?["S3Bucket"]?.string != nil else { return }
         let bucket = try context.bucket(named: output?["S3Bucket"], in: region)
         self.bucket = bucket
-        let asked = output?["OutputType"]?.array ?? []
-        for report in BulkLayout.Report.allCases where asked.contains(.string(report.rawValue)) {
-            self.reports[report] = GzipObjects(bucket) { layout.key(of: report, number: $0) }
+        let requested = output?["OutputType"]?.array ?? []
+        for report in BulkReportLayout.Report.allCases where requested.contains(.string(report.rawValue)) {
+            self.reports[report] = GzipObjectWriter(bucket) { layout.key(of: report, number: $0) }
         }
     }
 
     mutating func add(
-        _ report: BulkLayout.Report,
+        _ report: BulkReportLayout.Report,
         _ message: String,
-        at place: RecordPlace,
+        at position: InputRecordPosition,
         new: Item?,
         old: Item? = nil
     ) {
@@ -42,8 +42,8 @@ struct BulkReports {
         do throws(JobFailure) {
             try self.reports[report]?.addLine {
                 $0 += layout.reportLine(
-                    key: place.key,
-                    index: place.index,
+                    key: position.key,
+                    index: position.index,
                     message: message,
                     new: new,
                     old: old
@@ -55,15 +55,16 @@ struct BulkReports {
         }
     }
 
-    /// `processed` tells of the first objects, in their order.
+    /// Writes the reports and the manifest; `processed` describes the first input objects, in
+    /// order.
     mutating func finish(
-        _ input: InputObjects,
-        processed: [(status: BulkLayout.Status, records: Int)]
+        _ input: InputObjectReader,
+        processed: [(status: BulkReportLayout.Status, records: Int)]
     ) throws(JobFailure) {
         guard let bucket else { return }
         if let failure { throw failure }
-        for report in BulkLayout.Report.allCases where self.reports[report]?.lineCount ?? 0 > 0 {
-            try self.reports[report]?.close()
+        for report in BulkReportLayout.Report.allCases where self.reports[report]?.lineCount ?? 0 > 0 {
+            try self.reports[report]?.finishObject()
         }
         var manifest: [UInt8] = []
         for (number, object) in input.objects.enumerated() {
@@ -76,7 +77,7 @@ struct BulkReports {
                 etag: etag
             )
         }
-        _ = try JobFailure.ofBucket { [layout] () throws(BucketError) in
+        _ = try JobFailure.catchingBucketErrors { [layout] () throws(BucketError) in
             try bucket.write(manifest, to: layout.manifestKey)
         }
     }

@@ -4,36 +4,36 @@ import ImportExportFormats
 import JSON
 import Primitives
 
-/// Puts items as any client would: in batches, and singly those that have a condition.
+/// Puts items as a client would: in batches, or singly if they have a condition.
 ///
-/// What is throttled is tried again for as long as it takes.
+/// Throttled writes are retried indefinitely.
 struct BulkWriter {
     struct Write {
         var record: PutRecord
         var key: ItemKey
-        var place: RecordPlace
+        var position: InputRecordPosition
     }
 
     enum Outcome {
         case written
-        case refused(String)
+        case rejected(String)
         case conditionFailed(old: Item?)
     }
 
     static let batchItemsMax = 25
-    private static let passing = [
+    private static let retryableErrors = [
         "ProvisionedThroughputExceededException", "ThrottlingException", "RequestLimitExceeded",
         "TransactionConflictException", "ReplicatedWriteConflictException",
     ]
-    private static let refusing = [
+    private static let rejectionErrors = [
         "ValidationException", "SerializationException", "ItemCollectionSizeLimitExceededException",
     ]
 
     private let context: JobContext
     private let table: String
     private let schema: KeySchema
-    private var waves: RequestWaves
-    /// What was decided, and not taken yet.
+    private var client: ParallelNodeClient
+    /// The outcomes that the caller has not collected yet.
     var outcomes: [(write: Write, outcome: Outcome)] = []
     private(set) var usage = BulkUsage()
 
@@ -41,35 +41,36 @@ struct BulkWriter {
         self.context = context
         self.table = target.known.name
         self.schema = schema
-        self.waves = RequestWaves(ports: context.ports(of: target.region))
+        self.client = ParallelNodeClient(ports: context.ports(of: target.region))
     }
 
-    /// Returns when all are decided; their keys differ, so that their order does not matter.
+    /// Returns when all writes have an outcome; their keys must differ, so that their order does
+    /// not matter.
     mutating func perform(_ writes: [Write]) throws(JobFailure) {
         let plain = writes.filter { $0.record.condition == nil }
         var requests =
             stride(from: 0, to: plain.count, by: Self.batchItemsMax)
             .map { Array(plain[$0...].prefix(Self.batchItemsMax)) }
             + writes.filter { $0.record.condition != nil }.map { [$0] }
-        var heardAt = self.context.now
+        var lastResponseAt = self.context.now
         var pause = Nanoseconds.milliseconds(20)
         while !requests.isEmpty {
-            let wave = Array(requests.prefix(RequestWaves.widthMax))
-            let answers = self.waves.ask(wave.map(self.request))
-            var again = Array(wave[answers.count...])
-            for (writes, answer) in zip(wave, answers) {
-                if answer.status < 500 { heardAt = self.context.now }
-                again += try self.take(answer, to: writes)
+            let wave = Array(requests.prefix(ParallelNodeClient.concurrencyMax))
+            let responses = self.client.send(wave.map(self.request))
+            var again = Array(wave[responses.count...])
+            for (writes, response) in zip(wave, responses) {
+                if response.status < 500 { lastResponseAt = self.context.now }
+                again += try self.handleResponse(response, to: writes)
             }
             requests.replaceSubrange(..<wave.count, with: again)
             guard !again.isEmpty else { continue }
-            guard self.context.now.since(heardAt) < JobContext.patience else {
+            guard self.context.now.since(lastResponseAt) < JobContext.timeout else {
                 throw JobFailure(
                     "InternalServerError",
                     "No node has accepted writes for 30 seconds"
                 )
             }
-            try Cancellation.check(for: pause)
+            try Cancellation.sleepUnlessCancelled(for: pause)
             pause = min(2 * pause, .milliseconds(500))
         }
     }
@@ -102,14 +103,14 @@ struct BulkWriter {
         return (writes.count > 1 ? "BatchWriteItem" : "PutItem", json.bytes)
     }
 
-    /// Without a condition the service passes over names and values.
+    /// Encodes a record's condition; without one, DynamoDB ignores the expression names and values.
     private static func writeCondition(of record: PutRecord, _ json: inout JSONWriter) {
         guard let condition = record.condition else { return }
         json.member("ConditionExpression", condition)
         json.member("ReturnValuesOnConditionCheckFailure", "ALL_OLD")
         if let names = record.names {
             json.name("ExpressionAttributeNames")
-            json.separate()
+            json.appendCommaIfNeeded()
             json.verbatim(names.serialized())
         }
         if let values = record.values {
@@ -118,12 +119,12 @@ struct BulkWriter {
         }
     }
 
-    /// Enters what an answer decides, and gives the requests that are still to be made.
-    private mutating func take(_ answer: RequestWaves.Answer, to writes: [Write])
+    /// Records the outcomes in a response, and returns the requests to retry.
+    private mutating func handleResponse(_ response: ParallelNodeClient.Response, to writes: [Write])
         throws(JobFailure) -> [[Write]]
     {
-        let json = answer.json
-        guard answer.status != 200 else {
+        let json = response.json
+        guard response.status != 200 else {
             self.usage.add(consumed: json["ConsumedCapacity"])
             let left = (json["UnprocessedItems"]?[self.table]?.array ?? []).compactMap {
                 Self.item($0["PutRequest"]?["Item"]).flatMap { try? ItemKey(self.schema, from: $0) }
@@ -135,16 +136,16 @@ struct BulkWriter {
             return left.isEmpty ? [] : [writes.filter { left.contains($0.key) }]
         }
         let name = json.errorName ?? ""
-        let message = json.errorMessage ?? "HTTP \(answer.status)"
-        if answer.status >= 500 || Self.passing.contains(name) { return [writes] }
+        let message = json.errorMessage ?? "HTTP \(response.status)"
+        if response.status >= 500 || Self.retryableErrors.contains(name) { return [writes] }
         if name == "ConditionalCheckFailedException" {
             let old = Self.item(json["Item"])
             self.usage.add(old)
             self.outcomes.append((writes[0], .conditionFailed(old: old)))
-        } else if Self.refusing.contains(name) || answer.status == 413 {
-            // A batch does not tell which of its items it refuses.
+        } else if Self.rejectionErrors.contains(name) || response.status == 413 {
+            // A batch error does not identify the rejected item, so retry each one alone.
             guard writes.count == 1 else { return writes.map { [$0] } }
-            self.outcomes.append((writes[0], .refused(message)))
+            self.outcomes.append((writes[0], .rejected(message)))
         } else {
             throw JobFailure("DynamoDB" + name, message)
         }

@@ -1,7 +1,7 @@
 import Glibc
 import Primitives
 
-/// SIGTERM asks a bulk put to stop, at a place where it can say how far it has come.
+/// Lets SIGTERM cancel a bulk put at a point where it can report its progress.
 enum Cancellation {
     static let failure = JobFailure("RequestCancelled", "The request was cancelled")
 
@@ -12,14 +12,14 @@ enum Cancellation {
         return set
     }
 
-    /// From now on the signal waits until it is looked for.
-    static func listen() {
+    /// Keeps SIGTERM pending until the job checks for it.
+    static func blockSignal() {
         var set = self.signals
         sigprocmask(SIG_BLOCK, &set, nil)
     }
 
-    /// Lets some time pass, unless the signal has come or comes.
-    static func check(for time: Nanoseconds) throws(JobFailure) {
+    /// Sleeps for `time`, and throws if SIGTERM is pending or arrives.
+    static func sleepUnlessCancelled(for time: Nanoseconds) throws(JobFailure) {
         var set = self.signals
         var limit = timespec(tv_sec: Int(time / 1_000_000_000), tv_nsec: Int(time % 1_000_000_000))
         if sigtimedwait(&set, nil, &limit) == SIGTERM { throw self.failure }

@@ -3,29 +3,29 @@ import DynamoAPI
 import ImportExportFormats
 import JSON
 
-/// Loads a new table with the items of some objects; those that it cannot take are counted.
+/// Loads a new table from S3 objects, and counts the invalid items.
 enum ImportJob {
     private struct Counts {
         var imported = 0
-        var refusals = Refusals()
+        var rejections = RejectedRecordLog()
 
-        var processed: Int { self.imported + self.refusals.count }
+        var processed: Int { self.imported + self.rejections.count }
 
-        func json(_ input: InputObjects) -> JSONValue {
+        func json(_ input: InputObjectReader) -> JSONValue {
             [
                 "ProcessedSizeBytes": .integer(input.processedBytes),
                 "ProcessedItemCount": .integer(self.processed),
                 "ImportedItemCount": .integer(self.imported),
-                "ErrorCount": .integer(self.refusals.count),
+                "ErrorCount": .integer(self.rejections.count),
             ]
         }
     }
 
     static func run(_ context: JobContext) throws(JobFailure) -> JSONValue {
-        let order = context.order["target"] ?? .null
-        let target = try TargetTable(order)
-        let rules = try target.rules(context)
-        let unread = try InputObjects(
+        let spec = context.spec["target"] ?? .null
+        let target = try TargetTable(spec)
+        let rules = try target.itemRules(context)
+        let unread = try InputObjectReader(
             context.request["S3BucketSource"],
             format: self.format(context.request, rules),
             compression: context.request["InputCompressionType"],
@@ -33,32 +33,32 @@ enum ImportJob {
             context
         )
         var (input, counts) = (unread, Counts())
-        try TableLoader.load(order, context) { (loader) throws(JobFailure) in
-            // A table that has lost its partitions is filled anew.
+        try TableLoader.load(spec, context) { (loader) throws(JobFailure) in
+            // The load restarts from the beginning if the table has lost its partitions.
             (input, counts) = (unread, Counts())
             for number in input.objects.indices {
                 input.open(number)
                 while let entry = try input.next() {
-                    switch self.checked(entry, rules) {
+                    switch self.validate(entry, against: rules) {
                     case .success(let (key, item)):
                         try loader.add(key, item)
                         counts.imported += 1
                     case .failure(let error):
-                        counts.refusals.add(error.message, at: input.place)
+                        counts.rejections.add(error.message, at: input.position)
                     }
                     guard counts.processed % 256 == 0 else { continue }
-                    context.progress(
+                    context.reportProgress(
                         input.progress.adding([
                             "items": .integer(counts.imported),
-                            "errors": .integer(counts.refusals.count), "counts": counts.json(input),
+                            "errors": .integer(counts.rejections.count), "counts": counts.json(input),
                         ])
                     )
                 }
             }
         }
         var result = counts.json(input)
-        result["refusals"] = .array(counts.refusals.first)
-        guard counts.refusals.count > 0 else { return result }
+        result["refusals"] = .array(counts.rejections.first)
+        guard counts.rejections.count > 0 else { return result }
         return result.adding([
             "FailureCode": "ItemValidationError",
             "FailureMessage": .string(
@@ -68,20 +68,20 @@ enum ImportJob {
         ])
     }
 
-    private static func checked(_ entry: InputObjects.Entry, _ rules: ItemRules)
+    private static func validate(_ entry: InputObjectReader.Entry, against rules: ImportItemValidator)
         -> Result<(key: ItemKey, item: Item), ServiceError>
     {
         switch entry {
-        case .refused(let message), .stopped(let message):
+        case .rejected(let message), .stopped(let message):
             .failure(.validation(message))
         case .put(let record) where record.condition != nil:
             .failure(.validation("An import takes no ConditionExpression"))
         case .put(let record):
-            Result { () throws(ServiceError) in (try rules.key(of: record.item), record.item) }
+            Result { () throws(ServiceError) in (try rules.validatedKey(of: record.item), record.item) }
         }
     }
 
-    private static func format(_ request: JSONValue, _ rules: ItemRules) -> InputFormat {
+    private static func format(_ request: JSONValue, _ rules: ImportItemValidator) -> InputFormat {
         guard request["InputFormat"] == "CSV" else {
             return request["InputFormat"] == "ION" ? .ion : .json
         }

@@ -2,23 +2,23 @@ import JSON
 import ObjectStore
 
 extension JobContext {
-    /// The client's request, as it came.
-    var request: JSONValue { self.order["request"] ?? [:] }
+    /// The client's original request.
+    var request: JSONValue { self.spec["request"] ?? [:] }
 
     func bucket(named name: JSONValue?, in region: String) throws(JobFailure) -> any Bucket {
-        let place = BucketPlace(
-            folder: try self.order.required("buckets", \.string),
-            s3: self.order["s3"]?.string,
+        let location = BucketLocation(
+            folder: try self.spec.required("buckets", \.string),
+            s3: self.spec["s3"]?.string,
             region: region
         )
-        return try JobFailure.ofBucket { () throws(BucketError) in
-            try place.bucket(named: name?.string ?? "")
+        return try JobFailure.catchingBucketErrors { () throws(BucketError) in
+            try location.bucket(named: name?.string ?? "")
         }
     }
 }
 
 extension JobFailure {
-    static func ofBucket<Result>(_ work: () throws(BucketError) -> Result) throws(JobFailure)
+    static func catchingBucketErrors<Result>(_ work: () throws(BucketError) -> Result) throws(JobFailure)
         -> Result
     {
         do {

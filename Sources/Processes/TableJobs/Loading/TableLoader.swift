@@ -3,30 +3,30 @@ import DynamoAPI
 import JSON
 import Primitives
 
-/// Fills a table that was made to be loaded, and has it serve.
+/// Loads items into a table that was created for a restore or import, and then activates it.
 ///
-/// Whatever is sent may be sent again, so a node that dies costs a moment.
+/// Every request is idempotent, so a node failure causes only a short delay.
 final class TableLoader {
     private let target: TargetTable
     private let context: JobContext
     private var waiting: [(key: ItemKey, item: Item)] = []
     private var waitingBytes = 0
-    /// Of the partitions that have taken items so far.
-    private var placing: UInt64?
-    /// An earlier run of this job has filled the table, and died before it could say so.
+    /// Identifies the partitions that have accepted the items so far.
+    private var placementID: UInt64?
+    /// Whether an earlier run of this job filled the table but died before reporting it.
     private var isFilled = false
 
-    /// So much is sorted at a time: the more, the more of a request lies in one partition.
+    /// The bytes sorted at a time; a larger buffer puts more of each request in one partition.
     private static let bytesMax = 8 << 20
-    /// For so long indexes may take to have all, when the last item is in.
-    private static let patience: Nanoseconds = .seconds(600)
-    /// A short item costs a leader about as much as so many more bytes of a long one.
+    /// How long indexes may take to catch up after the last item is loaded.
+    private static let activationTimeout: Nanoseconds = .seconds(600)
+    /// A leader's fixed cost per item, expressed in bytes.
     private static let itemOverhead = 64
     private static let attemptsMax = 3
-    private static let lost = JobFailure(
+    private static let partitionsLost = JobFailure(
         "Unavailable",
         "a disk failure destroyed the table's partitions during the load",
-        isPassing: true
+        isTransient: true
     )
 
     private init(_ target: TargetTable, _ context: JobContext) {
@@ -34,10 +34,11 @@ final class TableLoader {
         self.context = context
     }
 
-    /// Returns once the table serves with all that `fill` has added; of equal keys the last stays.
+    /// Returns once the table is active with all items that `fill` adds; the last of equal keys
+    /// wins.
     ///
-    /// `fill` is called again if the table loses its partitions meanwhile. For a table that serves
-    /// already, because this job had ended before, it is called to count, and nothing is sent.
+    /// `fill` runs again if the table loses its partitions meanwhile. If an earlier run already
+    /// activated the table, `fill` runs only for its counts and nothing is loaded.
     static func load(
         _ target: JSONValue,
         _ context: JobContext,
@@ -50,7 +51,7 @@ final class TableLoader {
                 try fill(loader)
                 return try loader.finish()
             } catch {
-                guard error == Self.lost, attempt < Self.attemptsMax else { throw error }
+                guard error == Self.partitionsLost, attempt < Self.attemptsMax else { throw error }
             }
         }
     }
@@ -58,15 +59,15 @@ final class TableLoader {
     func add(_ key: ItemKey, _ item: Item) throws(JobFailure) {
         self.waiting.append((key, item))
         self.waitingBytes += item.bytes.count + key.bytes.count
-        if self.waitingBytes >= Self.bytesMax { try self.send() }
+        if self.waitingBytes >= Self.bytesMax { try self.flush() }
     }
 
-    private func send() throws(JobFailure) {
-        // Stable, and quick with what comes in order.
+    private func flush() throws(JobFailure) {
+        // The sort is stable, and fast on ordered input.
         self.waiting.sort { $0.key < $1.key }
         var items: [Item] = []
-        for (place, entry) in self.waiting.enumerated()
-        where place + 1 == self.waiting.count || self.waiting[place + 1].key != entry.key {
+        for (index, entry) in self.waiting.enumerated()
+        where index + 1 == self.waiting.count || self.waiting[index + 1].key != entry.key {
             items.append(entry.item)
         }
         self.waiting.removeAll(keepingCapacity: true)
@@ -78,47 +79,47 @@ final class TableLoader {
                 defer { bytes += item.bytes.count + Self.itemOverhead }
                 return bytes < LoadItemsRequest.bytesWanted
             }
-            rest = rest.dropFirst(try self.send(Array(batch)))
+            rest = rest.dropFirst(try self.sendBatch(Array(batch)))
         }
     }
 
-    /// - Returns: how many of the first were taken.
-    private func send(_ items: [Item]) throws(JobFailure) -> Int {
+    /// Sends items, and returns how many leading ones the node accepted.
+    private func sendBatch(_ items: [Item]) throws(JobFailure) -> Int {
         let body = LoadItemsRequest(self.target.known, items).body
-        let answer: JSONValue
+        let response: JSONValue
         do throws(JobFailure) {
-            answer = try self.context.ask("LoadItems", bytes: body, in: self.target.region)
+            response = try self.context.send("LoadItems", bytes: body, in: self.target.region)
         } catch {
             guard error.code == "ResourceNotFoundException" else { throw error }
-            // It is still there, so it takes no more.
+            // If the table still exists, the error means that its load has already ended.
             _ = try self.target.describe(self.context)
             self.isFilled = true
             return 0
         }
-        guard self.placing == nil || self.placing == answer["Placing"]?.uint64 else {
-            throw Self.lost
+        guard self.placementID == nil || self.placementID == response["Placing"]?.uint64 else {
+            throw Self.partitionsLost
         }
-        self.placing = answer["Placing"]?.uint64
-        return try answer.required("Taken", \.int)
+        self.placementID = response["Placing"]?.uint64
+        return try response.required("Taken", \.int)
     }
 
     private func finish() throws(JobFailure) {
-        try self.send()
-        var end = self.target.members
-        // No partitions have the placing zero: if the table is loaded anew, this job must begin so.
-        end["Placing"] = self.isFilled ? 0 : self.placing.map { .integer($0) }
-        let served: Void? = try self.context.retry(for: Self.patience) {
+        try self.flush()
+        var end = self.target.requestFields
+        // Zero matches no placement, so this job starts over if the table is being loaded again.
+        end["Placing"] = self.isFilled ? 0 : self.placementID.map { .integer($0) }
+        let served: Void? = try self.context.retry(for: Self.activationTimeout) {
             () throws(JobFailure) -> Void? in
             do throws(JobFailure) {
-                _ = try self.context.ask("EndLoad", end, in: self.target.region)
+                _ = try self.context.send("EndLoad", end, in: self.target.region)
             } catch {
-                throw error.code == "ResourceInUseException" ? Self.lost : error
+                throw error.code == "ResourceInUseException" ? Self.partitionsLost : error
             }
             return try self.target.describe(self.context)["TableStatus"] == "CREATING" ? nil : ()
         }
         guard served != nil else {
             let text = "the table was loaded but did not become active; see: atoll status"
-            throw JobFailure("Unavailable", text, isPassing: true)
+            throw JobFailure("Unavailable", text, isTransient: true)
         }
     }
 }

@@ -2,37 +2,38 @@ import DynamoAPI
 import ImportExportFormats
 import JSON
 
-/// The table that an order names.
+/// The table that a job specification names.
 struct TargetTable {
     let region: String
-    let known: KnownTable
+    let known: TableNameAndID
 
-    init(_ order: JSONValue) throws(JobFailure) {
-        self.region = try order.required("region", \.string)
-        self.known = KnownTable(
-            name: try order.required("table", \.string),
-            id: try order.required("tableId", \.string)
+    init(_ spec: JSONValue) throws(JobFailure) {
+        self.region = try spec.required("region", \.string)
+        self.known = TableNameAndID(
+            name: try spec.required("table", \.string),
+            id: try spec.required("tableId", \.string)
         )
     }
 
-    /// As the operations of the supervisor name it.
-    var members: JSONValue {
+    /// The fields that identify the table in internal operations.
+    var requestFields: JSONValue {
         ["TableName": .string(self.known.name), "TableId": .string(self.known.id)]
     }
 
-    /// What DescribeTable says of it, and not of another of its name.
+    /// Returns the table's description, or throws if it was deleted or replaced by one of the same
+    /// name.
     func describe(_ context: JobContext) throws(JobFailure) -> JSONValue {
         let body: JSONValue = ["TableName": .string(self.known.name)]
-        let table = try context.ask("DescribeTable", body, in: self.region)["Table"]
+        let table = try context.send("DescribeTable", body, in: self.region)["Table"]
         guard let table, table["TableId"]?.string == self.known.id else {
             throw JobFailure("ResourceNotFoundException", "table \(self.known.name) was deleted")
         }
         return table
     }
 
-    /// Its key, and what else it asks of items.
-    func rules(_ context: JobContext) throws(JobFailure) -> ItemRules {
-        guard let rules = ItemRules(try self.describe(context)) else {
+    /// Returns the table's key schema and its other constraints on items.
+    func itemRules(_ context: JobContext) throws(JobFailure) -> ImportItemValidator {
+        guard let rules = ImportItemValidator(try self.describe(context)) else {
             throw JobFailure("BadAnswer", "a table without a key")
         }
         return rules

@@ -5,59 +5,59 @@ import JSON
 /// Writes the DAX metrics of `GET /metrics`; counters reset when a node starts.
 struct CacheMetrics {
     let reports: [CacheReport]
-    let sights: [CacheWatch.Sight]
+    let observations: [DaxCacheMonitor.Observation]
 
-    private var nodes: [(labels: Exposition.Labels, node: CacheReport.Node)] {
+    private var nodes: [(labels: PrometheusWriter.Labels, node: CacheReport.Node)] {
         self.reports.flatMap { report in
             report.nodes.map { (report.labels + [("node", $0.name)], $0) }
         }
     }
 
-    func write(_ page: inout Exposition) {
+    func write(_ page: inout PrometheusWriter) {
         guard !self.reports.isEmpty else { return }
         self.writeNodes(&page)
         self.writeTables(&page)
-        let samples = self.sights.compactMap { sight in
-            sight.sample.map { (labels: sight.report.labels, sample: $0) }
+        let samples = self.observations.compactMap { observation in
+            observation.sample.map { (labels: observation.report.labels, sample: $0) }
         }
-        page.begin(
+        page.beginMetric(
             "dax_compared_items",
-            .gauge,
-            "Recently used cached items that were compared with their tables."
+            kind: .gauge,
+            help: "Recently used cached items that were compared with their tables."
         )
         for (labels, sample) in samples { page.sample(labels, .integer(sample.compared)) }
-        page.begin(
+        page.beginMetric(
             "dax_stale_items",
-            .gauge,
-            "Compared items whose cached value differs from the table."
+            kind: .gauge,
+            help: "Compared items whose cached value differs from the table."
         )
         for (labels, sample) in samples {
-            page.sample(labels, sample.isBlind ? nil : .integer(sample.stale.count))
+            page.sample(labels, sample.isInconclusive ? nil : .integer(sample.stale.count))
         }
-        page.begin(
+        page.beginMetric(
             "dax_stale_left_seconds",
-            .gauge,
-            "Seconds until the last of the stale items expires."
+            kind: .gauge,
+            help: "Seconds until the last of the stale items expires."
         )
-        for (labels, sample) in samples where !sample.isBlind {
+        for (labels, sample) in samples where !sample.isInconclusive {
             let left = sample.longestLeft.map { JSONValue.decimal($0, places: 9) }
             page.sample(labels, sample.stale.isEmpty ? 0 : left ?? .number("+Inf"))
         }
     }
 
-    private func writeNodes(_ page: inout Exposition) {
+    private func writeNodes(_ page: inout PrometheusWriter) {
         let nodes = self.nodes
-        page.begin("dax_node_ready", .gauge, "1 if the DAX node is serving as primary or replica.")
+        page.beginMetric("dax_node_ready", kind: .gauge, help: "1 if the DAX node is serving as primary or replica.")
         for (labels, node) in nodes {
             page.sample(labels, ["primary", "replica"].contains(node.role) ? 1 : 0)
         }
-        page.begin("dax_node_primary", .gauge, "1 if the DAX node reports that it is the primary.")
+        page.beginMetric("dax_node_primary", kind: .gauge, help: "1 if the DAX node reports that it is the primary.")
         for (labels, node) in nodes where node.status != nil {
             page.sample(labels, node.role == "primary" ? 1 : 0)
         }
-        page.begin("dax_items", .gauge, "Entries in the DAX node's item cache.")
+        page.beginMetric("dax_items", kind: .gauge, help: "Entries in the DAX node's item cache.")
         for (labels, node) in nodes { page.sample(labels, node.items.map { .integer($0) }) }
-        let figures: [((DaxNodeAPI.Status) -> JSONValue, String, Exposition.Kind, String)] = [
+        let metrics: [((DaxNodeAPI.Status) -> JSONValue, String, PrometheusWriter.Kind, String)] = [
             ({ .integer($0.pages) }, "dax_pages", .gauge, "Entries in the DAX node's query cache."),
             (
                 { .integer($0.bytes) }, "dax_used_bytes", .gauge,
@@ -72,21 +72,21 @@ struct CacheMetrics {
                 "Cache entries evicted to free memory."
             ),
         ]
-        for (field, name, kind, help) in figures {
-            page.begin(name, kind, help)
+        for (field, name, kind, help) in metrics {
+            page.beginMetric(name, kind: kind, help: help)
             for (labels, node) in nodes { page.sample(labels, node.status.map(field)) }
         }
     }
 
-    private func writeTables(_ page: inout Exposition) {
+    private func writeTables(_ page: inout PrometheusWriter) {
         let rows = self.nodes.flatMap { labels, node in
             node.tables.map { (labels: labels + [("table", $0.name)], row: $0) }
         }
         for (name, isHit) in [("hits", true), ("misses", false)] {
-            page.begin(
+            page.beginMetric(
                 "dax_\(name)_total",
-                .counter,
-                "Cache \(name) of eventually consistent reads, by item or query page."
+                kind: .counter,
+                help: "Cache \(name) of eventually consistent reads, by item or query page."
             )
             for (labels, row) in rows {
                 let (items, pages) =
@@ -95,15 +95,15 @@ struct CacheMetrics {
                 page.sample(labels + [("kind", "query")], count: pages)
             }
         }
-        page.begin(
+        page.beginMetric(
             "dax_saved_read_units_total",
-            .counter,
-            "Read capacity units saved by cache hits."
+            kind: .counter,
+            help: "Read capacity units saved by cache hits."
         )
         for (labels, row) in rows { page.sample(labels, .units(half: row.savedHalfUnits)) }
     }
 }
 
 extension CacheReport {
-    fileprivate var labels: Exposition.Labels { [("region", self.region), ("cache", self.name)] }
+    fileprivate var labels: PrometheusWriter.Labels { [("region", self.region), ("cache", self.name)] }
 }

@@ -42,10 +42,10 @@ public struct StaleSample: Sendable {
     ///
     /// Large items are not reported, and entries from a batch have no timestamp.
     static func differs(_ entry: DaxNodeAPI.Entry, _ stored: NodeAPI.Peek.Item) -> Bool? {
-        let stamp = entry.stamp
-        if stamp != nil, stamp == stored.stamp { return false }
+        let timestamp = entry.stamp
+        if timestamp != nil, timestamp == stored.stamp { return false }
         if let item = entry.item { return item != stored.item }
-        return stamp != nil || stored.item == .null ? true : nil
+        return timestamp != nil || stored.item == .null ? true : nil
     }
 
     private static func isSame(_ later: DaxNodeAPI.Entry, _ entry: DaxNodeAPI.Entry) -> Bool {
@@ -54,7 +54,7 @@ public struct StaleSample: Sendable {
     }
 
     /// Whether entries were sampled but none could be compared.
-    var isBlind: Bool { self.compared == 0 && self.sampled > 0 }
+    var isInconclusive: Bool { self.compared == 0 && self.sampled > 0 }
 
     /// The time until the last stale entry expires; nil if there is none or one never expires.
     public var longestLeft: UInt64? {
@@ -64,7 +64,7 @@ public struct StaleSample: Sendable {
     public var message: SupervisorAPI.DaxUse.Staleness {
         .init {
             ($0.sampled, $0.compared, $0.entries) = (self.sampled, self.compared, self.stale)
-            ($0.count, $0.longestLeftNs) = (self.isBlind ? nil : self.stale.count, self.longestLeft)
+            ($0.count, $0.longestLeftNs) = (self.isInconclusive ? nil : self.stale.count, self.longestLeft)
         }
     }
 }
@@ -98,7 +98,7 @@ extension StaleSample.Entry {
     }
 
     /// The entry as the timeline stores it, with times in microseconds.
-    var filmed: JSONValue {
+    var timelineJSON: JSONValue {
         [
             "table": .string(self.table), "key": .string(self.key),
             "cached": .string(self.cached), "stored": .string(self.stored),

@@ -1,12 +1,13 @@
 import ControlAPI
 
-/// What the regions of some tables had committed at one moment, and what of it is still to arrive.
+/// The changes that some tables' regions had committed at one time, and which of them have yet to
+/// arrive.
 ///
-/// Under load a backlog is never empty; what was in it at a given moment is gone soon. To a region
-/// that has left its table since, nothing is on its way any more.
+/// Under load a backlog is never empty, but the changes in it at any given time soon drain. Nothing
+/// is pending for a region that has since left its table.
 public struct CommittedCut: Sendable {
-    /// From a partition in one region to another region.
-    public struct Way: Equatable, Sendable {
+    /// The replication route from one partition to another region.
+    public struct Route: Equatable, Sendable {
         public var table: String
         /// The partition's position in the table; nil when it is retired.
         public var position: Int?
@@ -16,80 +17,80 @@ public struct CommittedCut: Sendable {
         public var missing: UInt64
 
         var message: SupervisorAPI.Diff.Missing {
-            let place = self.position.map { $0 + 1 }
+            let number = self.position.map { $0 + 1 }
             return .init {
-                ($0.table, $0.partition, $0.changes) = (self.table, place, self.missing)
+                ($0.table, $0.partition, $0.changes) = (self.table, number, self.missing)
                 ($0.source, $0.destination) = (self.source, self.destination)
             }
         }
     }
 
     private struct Commitment {
-        var way: Way
-        /// A later table of the name has others.
+        var route: Route
+        /// The source partition's ID, which a later table of the same name does not reuse.
         var sender: UInt64
         var committed: UInt64
     }
 
     private var commitments: [Commitment] = []
 
-    /// The cut of now, between the regions that can be compared.
-    public init(_ tables: [LinkedTable], _ census: ChangeCensus) {
+    /// Takes a cut of the current state, between the regions that can be compared.
+    public init(_ tables: [TableReplicaSet], _ summary: ClusterReplicationSummary) {
         for table in tables {
             for source in table.present {
                 for destination in table.present where destination != source {
-                    self.add(table, from: source, to: destination, census)
+                    self.add(table, from: source, to: destination, summary)
                 }
             }
         }
     }
 
     private mutating func add(
-        _ table: LinkedTable,
+        _ table: TableReplicaSet,
         from source: String,
         to destination: String,
-        _ census: ChangeCensus
+        _ summary: ClusterReplicationSummary
     ) {
-        guard let account = census.account(source) else { return }
-        for sender in account.senders(of: table.name) {
+        guard let account = summary.state(of: source) else { return }
+        for sender in account.sourcePartitions(of: table.name) {
             guard let committed = account.partitions[sender.id]?.changes else { continue }
-            let way = Way(
+            let pending = Route(
                 table: table.name,
                 source: source,
                 destination: destination,
                 missing: committed
             )
-            self.commitments.append(Commitment(way: way, sender: sender.id, committed: committed))
+            self.commitments.append(Commitment(route: pending, sender: sender.id, committed: committed))
         }
     }
 
-    /// The ways on which something of the cut is still to arrive.
-    public func missing(_ census: ChangeCensus) -> [Way] {
-        self.commitments.compactMap { Self.missing($0, census) }
+    /// Returns the routes on which changes of the cut have yet to arrive.
+    public func missing(_ summary: ClusterReplicationSummary) -> [Route] {
+        self.commitments.compactMap { Self.missing($0, summary) }
     }
 
-    /// Less what the source's leader knows to have arrived, or the destination has without a
-    /// receipt.
+    /// Returns the committed changes that are neither acknowledged nor known to be applied, or nil
+    /// if there are none.
     ///
-    /// Nil also when the regions do not have the table as one any more, and when the partition is
-    /// gone: a retired one goes only when all has arrived.
-    private static func missing(_ commitment: Commitment, _ census: ChangeCensus) -> Way? {
-        var way = commitment.way
-        guard let source = census.account(way.source),
-            let destination = census.account(way.destination),
-            case let route = ChangeRoute(source: source, destination: destination),
-            route.areLinked(in: way.table), destination.tables[way.table] != nil,
-            case let senders = source.senders(of: way.table),
+    /// Also returns nil if the regions no longer share the table, or if the partition is gone: a
+    /// retired partition is deleted only after all its changes have arrived.
+    private static func missing(_ commitment: Commitment, _ summary: ClusterReplicationSummary) -> Route? {
+        var pending = commitment.route
+        guard let source = summary.state(of: pending.source),
+            let destination = summary.state(of: pending.destination),
+            case let route = RegionPairBacklog(source: source, destination: destination),
+            route.areLinked(in: pending.table), destination.tables[pending.table] != nil,
+            case let senders = source.sourcePartitions(of: pending.table),
             let position = senders.firstIndex(where: { $0.id == commitment.sender })
         else { return nil }
         let sender = senders[position]
-        if sender.isRetired, route.backlog(of: sender, in: way.table, 0) == .none { return nil }
-        let known = source.partitions[sender.id]?.lead?.way(to: way.destination)
-        let held = route.arrived(of: sender, in: way.table)
+        if sender.isRetired, route.backlog(of: sender, in: pending.table, 0) == .none { return nil }
+        let known = source.partitions[sender.id]?.lead?.link(to: pending.destination)
+        let held = route.appliedRange(of: sender, in: pending.table)
         let arrived = max(known?.acknowledged ?? 0, held?.lowerBound ?? 0)
         guard arrived < commitment.committed else { return nil }
-        way.position = sender.isRetired ? nil : position
-        way.missing = commitment.committed - arrived
-        return way
+        pending.position = sender.isRetired ? nil : position
+        pending.missing = commitment.committed - arrived
+        return pending
     }
 }

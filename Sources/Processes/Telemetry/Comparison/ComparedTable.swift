@@ -5,7 +5,7 @@ import ControlAPI
 struct ComparedTable {
     typealias Diff = SupervisorAPI.Diff
 
-    var table: LinkedTable
+    var table: TableReplicaSet
     var comparison: TableComparison
     /// The latest digests from the partition leaders, by region.
     var digests: [[PartitionDigest]]
@@ -14,7 +14,7 @@ struct ComparedTable {
 
     private static let differencesMax = 50
 
-    init(_ table: LinkedTable, isVerify: Bool) {
+    init(_ table: TableReplicaSet, isVerify: Bool) {
         self.isVerify = isVerify
         self.table = table
         self.comparison = TableComparison(regions: table.present)
@@ -29,28 +29,28 @@ struct ComparedTable {
     private var isSingledOut: Bool { self.table.members.count == 1 && !self.table.others.isEmpty }
 
     /// Whether waiting longer would change nothing.
-    func isSettled(mayAnswer: (String) -> Bool) -> Bool {
+    func isFinal(isReachable: (String) -> Bool) -> Bool {
         let isWaiting = self.table.members.contains { member in
-            switch member.standing {
+            switch member.state {
             case .present, .lost: false
             case .joining: true
-            case .silent: mayAnswer(member.region)
+            case .silent: isReachable(member.region)
             }
         }
         let isCompared = self.comparison.isEqual || self.table.present.isEmpty
         return self.isAlone || !isWaiting && isCompared
     }
 
-    func result(patience: UInt64) -> Diff.Outcome {
+    func result(timeout: UInt64) -> Diff.Outcome {
         guard !self.isAlone else { return .equal }
-        guard self.comparison.differences(patience: patience).isEmpty else { return .different }
-        let isWhole = !self.isSingledOut && self.table.members.count == self.table.present.count
-        return isWhole && self.comparison.isEqual ? .equal : .undecided
+        guard self.comparison.differences(timeout: timeout).isEmpty else { return .different }
+        let isComplete = !self.isSingledOut && self.table.members.count == self.table.present.count
+        return isComplete && self.comparison.isEqual ? .equal : .undecided
     }
 
-    func report(patience: UInt64, now: UInt64) -> Diff.Table {
-        let result = self.result(patience: patience)
-        let differences = self.comparison.differences(patience: patience)
+    func report(timeout: UInt64, now: UInt64) -> Diff.Table {
+        let result = self.result(timeout: timeout)
+        let differences = self.comparison.differences(timeout: timeout)
         let counts = Set(self.table.members.map(\.partitions.count)).subtracting([0])
         var report = Diff.Table()
         (report.table, report.result, report.equal) = (self.table.name, result, result == .equal)
@@ -90,11 +90,11 @@ struct ComparedTable {
     private func totals(_ region: String, _ digests: [PartitionDigest]) -> Diff.Region {
         // During a split or merge, both parent and child partitions may have responded.
         let spans = digests.map(\.span).sorted()
-        let isWhole = KeySpan.whole.cut(at: spans.dropFirst().map(\.from)) == spans
+        let isComplete = KeySpan.all.split(at: spans.dropFirst().map(\.from)) == spans
         return Diff.Region {
             ($0.region, $0.partitions) = (region, self.partitions(in: region).count)
-            $0.items = isWhole ? digests.map(\.items).reduce(0, +) : nil
-            $0.bytes = isWhole ? digests.map(\.bytes).reduce(0, +) : nil
+            $0.items = isComplete ? digests.map(\.items).reduce(0, +) : nil
+            $0.bytes = isComplete ? digests.map(\.bytes).reduce(0, +) : nil
         }
     }
 
@@ -113,7 +113,7 @@ struct ComparedTable {
         }
         if self.isSingledOut { skip(self.table.members[0].region, "alone") }
         for member in self.table.members {
-            switch member.standing {
+            switch member.state {
             case .present: break
             case .joining: skip(member.region, "joining")
             case .lost: skip(member.region, "lost")
@@ -123,10 +123,10 @@ struct ComparedTable {
             }
         }
         for (region, digests) in zip(self.comparison.regions, self.digests) {
-            let answered = KeySpan.joined(digests.map(\.span))
+            let covered = KeySpan.merged(digests.map(\.span))
             let partitions = self.partitions(in: region).enumerated().filter { _, span in
-                !answered.contains { $0.contains(span) }
-                    && self.comparison.unseen.contains { $0.shared(with: span) != nil }
+                !covered.contains { $0.contains(span) }
+                    && self.comparison.unseen.contains { $0.intersection(with: span) != nil }
             }.map { $0.offset + 1 }
             if !partitions.isEmpty { skip(region, "leaderless") { $0.partitions = partitions } }
         }

@@ -3,8 +3,8 @@ import JSON
 
 /// The version of a key in one region, a deletion included.
 public struct KeyState: Equatable, Sendable {
-    /// What last writer wins compares.
-    public struct Stamp: Comparable, Sendable {
+    /// The timestamp that last-writer-wins compares.
+    public struct WriteTimestamp: Comparable, Sendable {
         public var time: UInt64
         public var rank: Int
         public var region: String
@@ -15,20 +15,20 @@ public struct KeyState: Equatable, Sendable {
             self.region = region
         }
 
-        public static func < (lhs: Self, rhs: Self) -> Bool {
+        public static func < (_ lhs: Self, _ rhs: Self) -> Bool {
             (lhs.time, lhs.rank) < (rhs.time, rhs.rank)
         }
     }
 
     /// The key's attributes as JSON text.
     public var key: String
-    public var stamp: Stamp
+    public var timestamp: WriteTimestamp
     public var hash: String
     public var isDeleted: Bool
 
-    public init(key: String, stamp: Stamp, hash: String, isDeleted: Bool = false) {
+    public init(key: String, timestamp: WriteTimestamp, hash: String, isDeleted: Bool = false) {
         self.key = key
-        self.stamp = stamp
+        self.timestamp = timestamp
         self.hash = hash
         self.isDeleted = isDeleted
     }
@@ -36,15 +36,16 @@ public struct KeyState: Equatable, Sendable {
     init(_ entry: NodeAPI.DigestKeys.Key) {
         self.init(
             key: String(decoding: entry.key.serialized(), as: UTF8.self),
-            stamp: Stamp(time: entry.time, rank: Int(entry.rank), region: entry.region),
+            timestamp: WriteTimestamp(time: entry.time, rank: Int(entry.rank), region: entry.region),
             hash: entry.hash,
             isDeleted: entry.deleted
         )
     }
 
-    /// Of one write, and with what it wrote: a version that was damaged has the same stamp.
+    /// Whether both are the same write with the same content; a corrupt version keeps its
+    /// timestamp.
     func isSame(as other: KeyState) -> Bool {
-        self.stamp == other.stamp && self.isDeleted == other.isDeleted
+        self.timestamp == other.timestamp && self.isDeleted == other.isDeleted
             && (self.isDeleted || self.hash == other.hash)
     }
 }
@@ -52,7 +53,7 @@ public struct KeyState: Equatable, Sendable {
 /// A key that is not the same in every region.
 public struct KeyDifference: Equatable, Sendable {
     public var key: String
-    /// In the order of the regions asked; nil where nothing is left of the key.
+    /// The key's version in each compared region, or nil where not even a tombstone remains.
     public var states: [(region: String, state: KeyState?)]
 
     public static func == (lhs: Self, rhs: Self) -> Bool {
@@ -78,18 +79,18 @@ public struct KeyDifference: Equatable, Sendable {
 
     /// The version that wins once it is everywhere.
     public var newest: KeyState {
-        guard let newest = self.states.compactMap(\.state).max(by: { $0.stamp < $1.stamp }) else {
+        guard let newest = self.states.compactMap(\.state).max(by: { $0.timestamp < $1.timestamp }) else {
             preconditionFailure("a difference has a version somewhere")
         }
         return newest
     }
 
-    /// Whether every region has this version, or one that is newer still.
+    /// Whether every region has this version or a newer one.
     ///
-    /// Where nothing is left of the key, a deletion has done its work.
+    /// A key that is entirely absent counts as having applied a deletion.
     func hasReached(_ version: KeyState) -> Bool {
         self.states.allSatisfy { _, state in
-            state.map { $0.stamp > version.stamp || $0.isSame(as: version) } ?? version.isDeleted
+            state.map { $0.timestamp > version.timestamp || $0.isSame(as: version) } ?? version.isDeleted
         }
     }
 
@@ -98,7 +99,7 @@ public struct KeyDifference: Equatable, Sendable {
         let versions = self.states.map { region, state in
             var version = SupervisorAPI.Diff.Version { $0.region = region }
             guard let state else { return version }
-            version.stamp = "\(state.stamp.time).\(state.stamp.region)"
+            version.stamp = "\(state.timestamp.time).\(state.timestamp.region)"
             (version.deleted, version.hash) = (state.isDeleted, state.isDeleted ? nil : state.hash)
             return version
         }

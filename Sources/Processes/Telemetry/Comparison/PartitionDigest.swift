@@ -1,10 +1,11 @@
 public import ClusterReports
 import ControlAPI
 
-/// One partition of a table as its leader in one region digests it.
+/// The digest of one partition, from its leader in one region.
 public struct PartitionDigest: Equatable, Sendable {
-    /// A slice of the partition's keys, and the sum of its items' hashes: equal items give equal
-    /// sums, whatever their order of arrival, and the sums of neighbours add up.
+    /// A key range and the sum of its items' hashes.
+    ///
+    /// Equal items give equal sums in any arrival order, and the sums of adjacent buckets add up.
     public struct Bucket: Equatable, Sendable {
         public var span: KeySpan
         public var sum: UInt64
@@ -15,10 +16,10 @@ public struct PartitionDigest: Equatable, Sendable {
     public var items: UInt64
     public var bytes: UInt64
 
-    /// `cuts` are the places between the buckets.
+    /// `cuts` are the boundaries between the buckets.
     public init(_ span: KeySpan, cuts: [String], sums: [UInt64], items: UInt64, bytes: UInt64) {
         self.span = span
-        self.buckets = zip(span.cut(at: cuts), sums).map(Bucket.init)
+        self.buckets = zip(span.split(at: cuts), sums).map(Bucket.init)
         self.items = items
         self.bytes = bytes
     }
@@ -34,30 +35,31 @@ public struct PartitionDigest: Equatable, Sendable {
     }
 }
 
-/// The shortest span whose sum every region can tell.
+/// The smallest key range for which every region can provide a hash sum.
 ///
-/// Where the regions have cut a table alike that is one bucket. Elsewhere it reaches from one
-/// boundary that all have to the next.
-struct CommonStretch {
+/// If the regions partition a table alike, that is one bucket. Otherwise it runs from one shared
+/// boundary to the next.
+struct AlignedDigestRange {
     var span: KeySpan
     var isEqual: Bool
-    /// Its buckets in the first region.
+    /// The range's buckets in the first region.
     var slices: [KeySpan]
 
-    /// In order; what a region has not answered for is in none of them.
-    static func all(_ answers: [[PartitionDigest]]) -> [CommonStretch] {
-        let buckets = answers.map { digests in
+    /// Returns the ranges in key order, omitting keys for which some region has no digest.
+    static func all(_ responses: [[PartitionDigest]]) -> [AlignedDigestRange] {
+        let buckets = responses.map { digests in
             Dictionary(digests.flatMap(\.buckets).map { ($0.span.from, $0) }) { first, _ in first }
         }
-        var stretches: [CommonStretch] = []
+        var stretches: [AlignedDigestRange] = []
         for start in buckets.first?.keys.sorted() ?? []
         where start >= stretches.last?.span.to ?? start {
-            if let stretch = CommonStretch(from: start, buckets) { stretches.append(stretch) }
+            if let stretch = AlignedDigestRange(from: start, buckets) { stretches.append(stretch) }
         }
         return stretches
     }
 
-    /// Goes on in the region that is furthest behind, until all end at one place.
+    /// Adds buckets in the region that is furthest behind, until all regions end at the same
+    /// boundary.
     private init?(from start: String, _ buckets: [[String: PartitionDigest.Bucket]]) {
         var ends = buckets.map { _ in start }
         var sums = buckets.map { _ in UInt64(0) }

@@ -1,57 +1,59 @@
 public import ClusterReports
 
-/// Finds out whether the regions of a table hold the same as of the moment when it begins, while
-/// clients write on.
+/// Determines whether a table's regions have converged on the data they held at the start, while
+/// clients keep writing.
 ///
-/// In every region the versions of a key only get newer. So a region lacks nothing of what the
-/// others had at the beginning once it was seen equal to them, at any time since; or once each of
-/// its keys is as new as the newest version that was anywhere then. Slices whose digests were seen
-/// equal are settled without a look at their keys. The clocks of the regions do not matter, nor
-/// how each has cut the table, nor that partitions split and merge meanwhile.
+/// In every region a key's version only gets newer. A region therefore has everything that the
+/// others had at the start once it is seen equal to them at any later time, or once each of its
+/// keys is as new as the newest version seen then. Slices with equal digests need no key
+/// comparison.
+///
+/// The result does not depend on the regions' clocks, their partition boundaries, or concurrent
+/// splits and merges.
 public struct TableComparison: Sendable {
     private struct Slice {
-        /// By key that differed, the newest version when the slice was first read.
+        /// The newest version of each differing key when the slice was first read.
         var newest: [String: KeyState] = [:]
         var differences: [KeyDifference] = []
         var firstReadAt: UInt64?
         var readAt: UInt64 = 0
 
-        func isDecided(_ patience: UInt64) -> Bool {
-            self.firstReadAt.map { self.readAt >= $0 + patience } ?? false
+        func isDecided(_ timeout: UInt64) -> Bool {
+            self.firstReadAt.map { self.readAt >= $0 + timeout } ?? false
         }
     }
 
-    /// In the order in which they are asked; of fewer than two nothing can differ.
+    /// The regions, in the order of their responses; fewer than two cannot differ.
     public let regions: [String]
-    /// Keys for which not all regions have answered at once yet.
-    public private(set) var unseen = [KeySpan.whole]
-    /// Slices that may lack something somewhere.
+    /// The key ranges that no single poll has yet covered in all regions.
+    public private(set) var unseen = [KeySpan.all]
+    /// The slices that may still differ.
     private var open: [KeySpan: Slice] = [:]
     private var rounds = 0
 
     public init(regions: [String]) { self.regions = regions }
 
-    /// Takes what the leaders of each region say, all asked at once.
-    public mutating func take(_ answers: [[PartitionDigest]]) {
-        precondition(answers.count == self.regions.count)
+    /// Records the digests of all regions' leaders from one poll.
+    public mutating func recordDigests(_ responses: [[PartitionDigest]]) {
+        precondition(responses.count == self.regions.count)
         self.rounds += 1
-        let stretches = CommonStretch.all(answers)
-        var equal = KeySpan.joined(stretches.filter(\.isEqual).map(\.span))[...]
+        let stretches = AlignedDigestRange.all(responses)
+        var equal = KeySpan.merged(stretches.filter(\.isEqual).map(\.span))[...]
         for slice in self.open.keys.sorted() {
             equal = equal.drop { $0.to <= slice.from }
             if equal.first?.contains(slice) == true { self.open[slice] = nil }
         }
         for slice in stretches.filter({ !$0.isEqual }).flatMap(\.slices) {
-            for part in self.unseen.compactMap(slice.shared) { self.open[part] = Slice() }
+            for part in self.unseen.compactMap(slice.intersection) { self.open[part] = Slice() }
         }
-        for seen in KeySpan.joined(stretches.map(\.span)) {
-            self.unseen = self.unseen.flatMap { $0.without(seen) }
+        for seen in KeySpan.merged(stretches.map(\.span)) {
+            self.unseen = self.unseen.flatMap { $0.subtracting(seen) }
         }
     }
 
-    /// The slices to read key by key now, those that were not read for longest first.
+    /// Returns the slices to compare key by key, least recently read first.
     ///
-    /// While clients write, most slices are seen equal within a few rounds; only what is left is
+    /// Even under writes, most slices match by digest within a few rounds, so only the rest are
     /// worth reading.
     public func slicesToRead(max limit: Int) -> [KeySpan] {
         guard self.open.count <= limit || self.rounds > Self.digestRounds else { return [] }
@@ -61,8 +63,8 @@ public struct TableComparison: Sendable {
 
     private static let digestRounds = 4
 
-    /// Takes the keys of one slice, of each region.
-    public mutating func take(_ keys: [[KeyState]], of id: KeySpan, now: UInt64) {
+    /// Records each region's keys for one slice.
+    public mutating func recordKeys(_ keys: [[KeyState]], of id: KeySpan, now: UInt64) {
         precondition(keys.count == self.regions.count)
         guard var slice = self.open[id] else { return }
         var differences = KeyDifference.all(Array(zip(self.regions, keys)))
@@ -90,14 +92,14 @@ public struct TableComparison: Sendable {
     /// The number of key ranges whose digests still differ.
     var differingSlices: Int { self.open.count }
 
-    /// Whether everything that still differs has had so much time to arrive.
-    public func isDecided(patience: UInt64) -> Bool {
-        self.open.values.allSatisfy { $0.isDecided(patience) }
+    /// Whether every remaining difference has persisted for the timeout.
+    public func isDecided(timeout: UInt64) -> Bool {
+        self.open.values.allSatisfy { $0.isDecided(timeout) }
     }
 
-    /// What had so much time to arrive and did not, by slice.
-    public func differences(patience: UInt64) -> [KeyDifference] {
-        self.open.filter { $0.value.isDecided(patience) }.sorted { $0.key < $1.key }
+    /// Returns the differences that have persisted for the timeout, in slice order.
+    public func differences(timeout: UInt64) -> [KeyDifference] {
+        self.open.filter { $0.value.isDecided(timeout) }.sorted { $0.key < $1.key }
             .flatMap(\.value.differences)
     }
 }

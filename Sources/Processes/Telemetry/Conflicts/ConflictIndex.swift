@@ -2,11 +2,11 @@ public import ControlAPI
 public import JSON
 import Primitives
 
-/// Numbers every write that lost to another region's write, once and for good.
+/// Assigns a permanent number to every write that lost to another region's write.
 ///
-/// Each region decides for itself, and in each the write may meet another one that is newer: here
-/// it is one entry, told with the newest of them. What is known of it besides its place is read
-/// from a ledger when somebody asks.
+/// Each region resolves conflicts independently, so one write may lose to different winners. The
+/// index has one entry per loser, with the newest winner. The details are read from a ledger on
+/// demand.
 public struct ConflictIndex: Sendable {
     /// The ledger of one partition in one region.
     public struct Ledger: Hashable, Sendable {
@@ -23,19 +23,19 @@ public struct ConflictIndex: Sendable {
         public fileprivate(set) var number: Int
         /// The earliest decision for this winner, nanoseconds since 1970.
         public fileprivate(set) var decidedAt: UInt64
-        /// Where that stands in each ledger.
-        public fileprivate(set) var places: [Ledger: UInt64]
-        /// The regions in which the write lost, to whichever other one.
+        /// The decision's position in each ledger.
+        public fileprivate(set) var positions: [Ledger: UInt64]
+        /// The regions in which the write lost, to any winner.
         public fileprivate(set) var regions: [String] = []
-        /// By how much each write's stamp ran ahead of an exact clock, as far as a region knows.
+        /// How far the winner's timestamp was ahead of real time, if a region knows.
         public fileprivate(set) var winnerLead: Int?
         public fileprivate(set) var loserLead: Int?
-        /// How many writes of the loser's transaction have lost, as far as any ledger tells; zero
-        /// where it was none.
+        /// How many writes of the loser's transaction are known to have lost; zero outside a
+        /// transaction.
         public fileprivate(set) var lostTogether = 0
     }
 
-    private struct Stamp: Comparable {
+    private struct WriteTimestamp: Comparable {
         var time: UInt64
         var region: String
 
@@ -43,24 +43,24 @@ public struct ConflictIndex: Sendable {
             (self.time, self.region) = (UInt64(side.time) ?? 0, side.region)
         }
 
-        static func < (lhs: Self, rhs: Self) -> Bool {
+        static func < (_ lhs: Self, _ rhs: Self) -> Bool {
             (lhs.time, lhs.region) < (rhs.time, rhs.region)
         }
     }
 
-    /// What is kept of one entry of a ledger.
+    /// The compact form of one ledger entry.
     ///
-    /// There are as many as all ledgers hold, so it owns no collection: an ``Entry`` is put
-    /// together when somebody asks.
+    /// There is one for every entry of every ledger, so it owns no collection. An ``Entry`` is
+    /// built on demand.
     private struct Decision {
-        /// Names the write that lost.
+        /// The hash that identifies the losing write.
         var loser: UInt64
         /// The hash of the item's key.
         var key: UInt64
-        var place: UInt64
+        var position: UInt64
         var at: UInt64
-        var winner: Stamp
-        /// Names the transaction that the loser was a part of; zero for none.
+        var winner: WriteTimestamp
+        /// The hash that identifies the loser's transaction, or zero for none.
         var transaction: UInt64
         var winnerLead: Int?
         var loserLead: Int?
@@ -73,8 +73,8 @@ public struct ConflictIndex: Sendable {
             ]
             self.loser = XXHash64.hash(identity.serialized())
             self.key = XXHash64.hash(conflict.key.serialized())
-            (self.place, self.at) = (conflict.number, conflict.decidedAtNs)
-            self.winner = Stamp(conflict.winner)
+            (self.position, self.at) = (conflict.number, conflict.decidedAtNs)
+            self.winner = WriteTimestamp(conflict.winner)
             self.transaction = loser.transaction.map { XXHash64.hash(Array($0.id.utf8)) } ?? 0
             self.winnerLead = conflict.winner.leadNs.map { Int($0) }
             self.loserLead = loser.leadNs.map { Int($0) }
@@ -84,16 +84,16 @@ public struct ConflictIndex: Sendable {
     private var decisions: [Ledger: [Decision]] = [:]
     /// The table of each ledger that has entries.
     private(set) var tables: [Ledger: String] = [:]
-    /// By the write that lost.
+    /// The conflict number of each losing write.
     private var numbers: [UInt64: Int] = [:]
     private var read: [Ledger: UInt64] = [:]
-    /// Numbers given before this process, of conflicts that were not seen again yet.
+    /// The numbers that an earlier run assigned to conflicts that have not been read again yet.
     private var former: [UInt64: Int] = [:]
     private var next = 1
 
     public init() {}
 
-    /// What it takes of memory; that ends with the ledgers, which are bounded.
+    /// The index's memory use, which the ledgers' size limits bound.
     public var bytes: Int {
         self.decisions.values.reduce(0) { $0 + $1.count } * MemoryLayout<Decision>.stride
             + self.numbers.capacity * MemoryLayout<(UInt64, Int)>.stride
@@ -103,21 +103,21 @@ public struct ConflictIndex: Sendable {
     public var highestNumber: Int { self.numbers.values.max() ?? 0 }
 
     /// How far a ledger has been read.
-    public func read(_ ledger: Ledger) -> UInt64 { self.read[ledger] ?? 0 }
+    public func readPosition(of ledger: Ledger) -> UInt64 { self.read[ledger] ?? 0 }
 
-    /// Takes the next entries of a ledger; they have numbers after ``settle(keeping:)``.
-    public mutating func take(_ conflicts: [NodeAPI.Conflict], of ledger: Ledger) {
-        for conflict in conflicts where conflict.number > self.read(ledger) {
+    /// Adds a ledger's next entries, which ``assignNumbers(keeping:)`` then numbers.
+    public mutating func append(_ conflicts: [NodeAPI.Conflict], of ledger: Ledger) {
+        for conflict in conflicts where conflict.number > self.readPosition(of: ledger) {
             (self.read[ledger], self.tables[ledger]) = (conflict.number, conflict.table)
             self.decisions[ledger, default: []].append(Decision(conflict))
         }
     }
 
-    /// Numbers what is new in the order of the decisions, and forgets what no ledger keeps.
+    /// Numbers new conflicts in decision order, and drops those that no ledger keeps.
     ///
-    /// - Returns: whether numbers were given.
-    public mutating func settle(keeping isKept: (Ledger, UInt64) -> Bool) -> Bool {
-        self.forget(keeping: isKept)
+    /// Returns whether any conflict was numbered.
+    public mutating func assignNumbers(keeping isKept: (Ledger, UInt64) -> Bool) -> Bool {
+        self.prune(keeping: isKept)
         var new: [UInt64: UInt64] = [:]
         for decision in self.decisions.values.joined() where self.numbers[decision.loser] == nil {
             new[decision.loser] = min(new[decision.loser] ?? .max, decision.at)
@@ -133,11 +133,11 @@ public struct ConflictIndex: Sendable {
         return !new.isEmpty
     }
 
-    /// A ledger drops its oldest entries, or goes whole.
-    private mutating func forget(keeping isKept: (Ledger, UInt64) -> Bool) {
+    /// Drops the entries that ledgers have discarded, which are always their oldest or all of them.
+    private mutating func prune(keeping isKept: (Ledger, UInt64) -> Bool) {
         var hasForgotten = false
         for ledger in Array(self.decisions.keys) {
-            let gone = self.decisions[ledger]?.prefix { !isKept(ledger, $0.place) }.count ?? 0
+            let gone = self.decisions[ledger]?.prefix { !isKept(ledger, $0.position) }.count ?? 0
             guard gone > 0 else { continue }
             hasForgotten = true
             self.decisions[ledger]?.removeFirst(gone)
@@ -166,28 +166,28 @@ public struct ConflictIndex: Sendable {
         return (self.entries(of: latest, winners), winners.count)
     }
 
-    /// One of them; when no ledger that tells of it can be read, what any has.
+    /// Returns one conflict, using unreadable ledgers only if no readable one has it.
     public func entry(_ number: Int, in isReadable: (Ledger) -> Bool = { _ in true }) -> Entry? {
         guard let loser = self.numbers.first(where: { $0.value == number })?.key else { return nil }
         return self.entries(of: [loser], self.winners(in: isReadable)).first
             ?? self.entries(of: [loser], self.winners { _ in true }).first
     }
 
-    /// By the write that lost: the newest that it lost to, and when that was first decided.
-    private typealias Winners = [UInt64: (stamp: Stamp, at: UInt64)]
+    /// For each losing write, its newest winner and the time of the first decision for that winner.
+    private typealias Winners = [UInt64: (timestamp: WriteTimestamp, at: UInt64)]
 
     private func winners(key: UInt64? = nil, in isReadable: (Ledger) -> Bool) -> Winners {
         var winners = Winners(minimumCapacity: self.numbers.count)
         for (ledger, decisions) in self.decisions where isReadable(ledger) {
             for decision in decisions
             where (key ?? decision.key) == decision.key
-                && (winners[decision.loser].map { $0.stamp < decision.winner } ?? true)
+                && (winners[decision.loser].map { $0.timestamp < decision.winner } ?? true)
             {
                 winners[decision.loser] = (decision.winner, decision.at)
             }
         }
         for decision in self.decisions.values.joined() {
-            guard let winner = winners[decision.loser], winner.stamp == decision.winner else {
+            guard let winner = winners[decision.loser], winner.timestamp == decision.winner else {
                 continue
             }
             winners[decision.loser]?.at = min(winner.at, decision.at)
@@ -199,7 +199,7 @@ public struct ConflictIndex: Sendable {
         var entries: [UInt64: Entry] = [:]
         for loser in losers {
             guard let number = self.numbers[loser], let at = winners[loser]?.at else { continue }
-            entries[loser] = Entry(number: number, decidedAt: at, places: [:])
+            entries[loser] = Entry(number: number, decidedAt: at, positions: [:])
         }
         // The writes of each transaction that have lost.
         var together: [UInt64: Set<UInt64>] = [:]
@@ -208,8 +208,8 @@ public struct ConflictIndex: Sendable {
                 guard var entry = entries[decision.loser] else { continue }
                 if decision.transaction != 0 { together[decision.transaction] = [] }
                 entry.regions = Set(entry.regions + [ledger.region]).sorted()
-                if decision.winner == winners[decision.loser]?.stamp {
-                    entry.places[ledger] = decision.place
+                if decision.winner == winners[decision.loser]?.timestamp {
+                    entry.positions[ledger] = decision.position
                     entry.winnerLead = decision.winnerLead ?? entry.winnerLead
                     entry.loserLead = decision.loserLead ?? entry.loserLead
                 }
@@ -225,10 +225,10 @@ public struct ConflictIndex: Sendable {
         return losers.compactMap { entries[$0] }
     }
 
-    /// Forgets the numbers of what is in no ledger any more, once all ledgers were read.
+    /// Drops the saved numbers of conflicts that no ledger has, and returns whether there were any.
     ///
-    /// - Returns: whether there were any.
-    public mutating func forgetFormer() -> Bool {
+    /// Call it only after all ledgers have been read.
+    public mutating func pruneSavedNumbers() -> Bool {
         let hadAny = !self.former.isEmpty
         self.former = [:]
         return hadAny
@@ -236,7 +236,7 @@ public struct ConflictIndex: Sendable {
 
     // MARK: On disk
 
-    /// The number to give next, then a line a conflict.
+    /// The file's contents: the next number, then one line per conflict.
     public var text: String {
         var text = "\(self.next)\n"
         for (loser, number) in [self.former, self.numbers].joined() {
@@ -245,12 +245,12 @@ public struct ConflictIndex: Sendable {
         return text
     }
 
-    /// Reads ``text``; what cannot be read has no number yet.
+    /// Parses ``text``, skipping malformed lines.
     public init(text: String) {
         let lines = text.split(separator: "\n")
         for line in lines.dropFirst() {
-            let words = line.split(separator: " ")
-            guard words.count == 2, let number = Int(words[0]), let identity = UInt64(words[1])
+            let fields = line.split(separator: " ")
+            guard fields.count == 2, let number = Int(fields[0]), let identity = UInt64(fields[1])
             else { continue }
             self.former[identity] = number
         }

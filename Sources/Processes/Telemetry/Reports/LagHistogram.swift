@@ -4,7 +4,7 @@ import Primitives
 ///
 /// Percentiles of a region can only come from merged counts: percentiles of nodes do not add up.
 public struct LagHistogram: Equatable, Sendable {
-    /// By bucket.
+    /// The count in each bucket.
     private var counts: [Int: UInt64] = [:]
     public private(set) var total: UInt64 = 0
 
@@ -24,14 +24,13 @@ public struct LagHistogram: Equatable, Sendable {
         for (bucket, count) in other.counts { self.add(count, at: bucket) }
     }
 
-    /// The middle of each bucket that is not empty, in nanoseconds, the least first.
+    /// The midpoint in nanoseconds and the count of each nonempty bucket, in ascending order.
     public var filled: [(value: UInt64, count: UInt64)] {
         self.counts.sorted { $0.key < $1.key }
             .map { (LogLinearBuckets.middle(of: $0.key), $0.value) }
     }
 
-    /// The least value, in nanoseconds, that so many thousandths of all do not exceed; nil when
-    /// empty.
+    /// Returns the nearest-rank quantile in nanoseconds, or nil if the histogram is empty.
     public func quantile(perMille: UInt64) -> UInt64? {
         guard self.total > 0 else { return nil }
         let rank = max(1, (self.total * perMille + 999) / 1_000)

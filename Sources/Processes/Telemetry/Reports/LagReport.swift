@@ -15,7 +15,7 @@ public struct LagReport: Equatable, Sendable {
             self.destination = destination
         }
 
-        public static func < (lhs: Self, rhs: Self) -> Bool {
+        public static func < (_ lhs: Self, _ rhs: Self) -> Bool {
             (lhs.table, lhs.source, lhs.destination) < (rhs.table, rhs.source, rhs.destination)
         }
     }
@@ -47,9 +47,9 @@ public struct LagReport: Equatable, Sendable {
     /// The unresponsive regions, whose arrivals and backlogs are unknown.
     private let silent: Set<String>
     /// By region, the time until which samples may be missing because a node exited or is silent.
-    public var blindUntil: [String: UInt64] = [:]
+    public var incompleteUntil: [String: UInt64] = [:]
     /// For an index, the number of its table's partitions that no leader has reported.
-    private var unled: [Route: Int] = [:]
+    private var unreportedPartitions: [Route: Int] = [:]
 
     public init(backlogs: [Route: Backlog] = [:], silent: Set<String> = []) {
         self.backlogs = backlogs
@@ -92,39 +92,39 @@ public struct LagReport: Equatable, Sendable {
             )
             self.backlogs[route] = self.backlogs[route].map { $0 + backlog } ?? backlog
             if let all = entry.partitions, let led = entry.led {
-                self.unled[route, default: all] -= led
+                self.unreportedPartitions[route, default: all] -= led
             }
         }
     }
 
     private func backlog(of route: Route) -> Backlog? {
         guard let backlog = self.backlogs[route] else { return nil }
-        return self.unled[route] ?? 0 > 0 ? backlog + .unknown(heardAt: nil) : backlog
+        return self.unreportedPartitions[route] ?? 0 > 0 ? backlog + .unknown(heardAt: nil) : backlog
     }
 
     /// The window, in seconds, that a route without arrivals stands for.
     private static let longestSeconds = 60
 
     /// Whether all that arrived within a window is counted.
-    private func isWhole(_ window: Window, _ route: Route, now: UInt64) -> Bool {
+    private func isComplete(_ window: Window, _ route: Route, now: UInt64) -> Bool {
         let seconds = UInt64(window.seconds > 0 ? window.seconds : Self.longestSeconds)
-        return self.blindUntil[route.destination].map { $0 + seconds * 1_000_000_000 < now } ?? true
+        return self.incompleteUntil[route.destination].map { $0 + seconds * 1_000_000_000 < now } ?? true
     }
 
     /// Returns one entry per route and window; a route without arrivals has one, with a zero count.
     public func entries(now: UInt64) -> [SupervisorAPI.LagEntry] {
         var entries: [SupervisorAPI.LagEntry] = []
         for route in self.routes {
-            let isHeard = !self.silent.contains(route.destination)
+            let isResponding = !self.silent.contains(route.destination)
             // If both ends respond, a route without a backlog has been removed.
-            let isOver = isHeard && !self.silent.contains(route.source)
+            let isOver = isResponding && !self.silent.contains(route.source)
             let backlog = self.backlog(of: route) ?? (isOver ? .none : .unknown(heardAt: nil))
             for window in self.windows[route] ?? [Window(seconds: 0)] {
                 let arrivals = SupervisorAPI.LagWindow {
                     ($0.table, $0.source) = (route.table, route.source)
                     ($0.destination, $0.window) = (route.destination, window.seconds)
-                    $0.count = isHeard ? window.count : nil
-                    $0.isWhole = isHeard && self.isWhole(window, route, now: now)
+                    $0.count = isResponding ? window.count : nil
+                    $0.isWhole = isResponding && self.isComplete(window, route, now: now)
                     $0.p50Us = window.quantile(perMille: 500)
                     $0.p90Us = window.quantile(perMille: 900)
                     $0.p99Us = window.quantile(perMille: 990)

@@ -8,16 +8,16 @@ import Topology
 /// Reports replication lag between regions, and from tables to their indexes.
 extension Telemetry {
     public func lag() async -> SupervisorAPI.Lag {
-        await self.changes.look()
-        let census = self.changes.census
+        await self.changes.poll()
+        let summary = self.changes.summary
         let now = self.cluster.loop.now
         var report = LagReport(
-            backlogs: census.backlogs(now: now),
-            silent: Set(self.cluster.regionNames.filter { !census.isPresent($0) })
+            backlogs: summary.backlogs(now: now),
+            silent: Set(self.cluster.regionNames.filter { !summary.isResponding($0) })
         )
-        let answers = await self.processes.poll(NodeAPI.lag)
-        for case let answer? in answers { report.addArrivals(answer.inbound) }
-        report.blindUntil = self.blindness(answers)
+        let responses = await self.processes.poll(NodeAPI.lag)
+        for case let response? in responses { report.addArrivals(response.inbound) }
+        report.incompleteUntil = self.sampleGapEnds(responses)
         let (hosts, nodes) = (self.processes.hosts, self.processes.nodes)
         var entries = report.entries(now: now)
         for (index, entry) in entries.enumerated() where hosts != nil {
@@ -28,18 +28,18 @@ extension Telemetry {
         return SupervisorAPI.Lag {
             ($0.lag, $0.stranded) = (entries, self.stranded())
             $0.hosts = hosts?.status(nodes) ?? []
-            $0.strong = Set(census.strongTables.map(\.name)).sorted()
+            $0.strong = Set(summary.strongTables.map(\.name)).sorted()
         }
     }
 
     /// Returns, by region, the time until which the nodes' lag samples may be missing.
-    private func blindness(_ answers: [NodeAPI.Lag?]) -> [String: UInt64] {
+    private func sampleGapEnds(_ responses: [NodeAPI.Lag?]) -> [String: UInt64] {
         let earlier =
-            self.cluster.options.admission.beginsAnew || self.processes.hosts != nil
+            self.cluster.options.admission.startsFresh || self.processes.hosts != nil
             ? nil : self.cluster.startedAt
         var times: [String: UInt64] = [:]
-        for (node, answer) in zip(self.processes.nodes, answers) {
-            let isSilent = answer == nil && (node.pid != nil || node.isOutOfReach)
+        for (node, response) in zip(self.processes.nodes, responses) {
+            let isSilent = response == nil && (node.pid != nil || node.isOutOfReach)
             guard let time = isSilent ? self.cluster.loop.now : node.endedAt ?? earlier else {
                 continue
             }
@@ -51,28 +51,28 @@ extension Telemetry {
     /// Returns the data that exists only in regions that cannot replicate it.
     public func stranded() -> [SupervisorAPI.Stranded] {
         let now = self.cluster.loop.now
-        return self.changes.census.stranded(now: now).map { $0.message(now: now) }
+        return self.changes.summary.stranded(now: now).map { $0.message(now: now) }
     }
 
     /// Returns the lag from tables to their global secondary indexes, within each region.
     public func indexLag() async -> SupervisorAPI.IndexLag {
         var report = LagReport()
-        let answers = await self.processes.poll(NodeAPI.lag)
-        report.blindUntil = self.blindness(answers)
-        for case let answer? in answers {
-            report.addArrivals(answer.indexes.inbound)
-            report.addBacklogs(answer.indexes.outbound)
+        let responses = await self.processes.poll(NodeAPI.lag)
+        report.incompleteUntil = self.sampleGapEnds(responses)
+        for case let response? in responses {
+            report.addArrivals(response.indexes.inbound)
+            report.addBacklogs(response.indexes.outbound)
         }
         return SupervisorAPI.IndexLag {
-            ($0.lag, $0.silent) = (report.entries(now: self.cluster.loop.now), self.silent(answers))
+            ($0.lag, $0.silent) = (report.entries(now: self.cluster.loop.now), self.silentRegions(responses))
         }
     }
 
     /// Returns the regions in which no node responded.
-    func silent<Response>(_ answers: [Response?]) -> [String] {
+    func silentRegions<Response>(_ responses: [Response?]) -> [String] {
         self.cluster.topology.presentRegions.filter { region in
             region.nodes.allSatisfy {
-                Int($0.index) >= answers.count || answers[Int($0.index)] == nil
+                Int($0.index) >= responses.count || responses[Int($0.index)] == nil
             }
         }.map(\.name)
     }

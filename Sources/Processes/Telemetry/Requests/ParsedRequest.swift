@@ -62,13 +62,13 @@ struct ParsedRequest {
     private static func body(head: [UInt8], tail: [UInt8]?) -> JSONValue {
         func parse(_ bytes: [UInt8]) -> JSONValue { (try? JSONValue(parsing: bytes)) ?? [:] }
         guard let tail else { return parse(head) }
-        return parse(self.closed(head)).adding(parse(self.opened(tail)))
+        return parse(self.repairHead(head)).adding(parse(self.repairTail(tail)))
     }
 
     /// Cuts the start of a JSON text at its last comma, and closes the brackets that are open.
-    private static func closed(_ head: [UInt8]) -> [UInt8] {
+    private static func repairHead(_ head: [UInt8]) -> [UInt8] {
         var (closers, cut) = ([UInt8](), (index: 0, closers: [UInt8]()))
-        for index in self.structure(of: head, head.indices) {
+        for index in self.indexesOutsideStrings(of: head, head.indices) {
             switch Unicode.Scalar(head[index]) {
             case "{": closers.append(UInt8(ascii: "}"))
             case "[": closers.append(UInt8(ascii: "]"))
@@ -81,9 +81,9 @@ struct ParsedRequest {
     }
 
     /// Returns an object of the top-level members that are complete at the end of a JSON text.
-    private static func opened(_ tail: [UInt8]) -> [UInt8] {
+    private static func repairTail(_ tail: [UInt8]) -> [UInt8] {
         var (depth, start) = (0, tail.count)
-        for index in self.structure(of: tail, tail.indices.reversed()) {
+        for index in self.indexesOutsideStrings(of: tail, tail.indices.reversed()) {
             switch Unicode.Scalar(tail[index]) {
             case "}", "]": depth += 1
             case "{", "[": depth -= 1
@@ -95,7 +95,7 @@ struct ParsedRequest {
     }
 
     /// Returns the indexes that are outside strings, given that the first one is.
-    private static func structure(of bytes: [UInt8], _ indexes: some Sequence<Int>) -> [Int] {
+    private static func indexesOutsideStrings(of bytes: [UInt8], _ indexes: some Sequence<Int>) -> [Int] {
         var isInString = false
         return indexes.filter { index in
             guard bytes[index] == Self.quote else { return !isInString }

@@ -48,7 +48,7 @@ extension Telemetry {
 
     /// Looks up the key attributes of the requests' tables; a node of the same region is preferred.
     private func keyNames(for requests: [ParsedRequest]) async -> [String: [String]] {
-        let nodes = self.processes.members.filter(\.answers)
+        let nodes = self.processes.members.filter(\.shouldRespond)
         var lookups: [String: HTTPClient.Request] = [:]
         for request in requests.reversed().map(\.request) where lookups.count < Self.keyLookupsMax {
             guard let table = request.table, lookups[table] == nil,
@@ -61,7 +61,7 @@ extension Telemetry {
             )
         }
         var names: [String: [String]] = [:]
-        for result in await self.cluster.http.gather(Array(lookups.values)) {
+        for result in await self.cluster.http.sendAll(Array(lookups.values)) {
             guard let table = NodeAPI.access.response(result)?.table else { continue }
             names[table.name] = (table.keys.partition + table.keys.sort).compactMap {
                 $0.first?.string

@@ -6,17 +6,17 @@ import HTTPClient
 
 /// Reports streams, and rolls their shards over.
 extension Telemetry {
-    public func streams() async -> StreamCensus {
-        var census = StreamCensus()
-        let answers = await self.processes.poll(NodeAPI.streams, timeoutMilliseconds: 1_000)
-        for (node, answer) in zip(self.processes.nodes, answers) {
-            census.take(answer, of: node.region)
+    public func streams() async -> ClusterStreamSummary {
+        var summary = ClusterStreamSummary()
+        let responses = await self.processes.poll(NodeAPI.streams, timeoutMilliseconds: 1_000)
+        for (node, response) in zip(self.processes.nodes, responses) {
+            summary.merge(response, of: node.region)
         }
-        return census
+        return summary
     }
 
     /// The timeout for a shard rollover, which is longer than an election.
-    private static let rollPatience: UInt64 = 10_000_000_000
+    private static let rollTimeout: UInt64 = 10_000_000_000
 
     /// Closes the open shards of a table's stream, and waits until new ones replace them.
     public func rollShards(_ request: SupervisorAPI.RollRequest) async throws(APIError)
@@ -24,15 +24,15 @@ extension Telemetry {
     {
         let (table, region) = (request.table, request.region)
         if let region { try self.cluster.check(regions: [region]) }
-        let census = await self.streams()
-        if let silent = census.silent.first(where: { region == nil || $0 == region }) {
+        let summary = await self.streams()
+        if let silent = summary.silent.first(where: { region == nil || $0 == region }) {
             throw APIError(
                 409,
                 "no node in \(silent) responds",
                 hint: region == nil ? "Choose another region with --region." : "See atoll status."
             )
         }
-        let open = census.openShards(of: table).filter { region == nil || $0.key == region }
+        let open = summary.openShards(of: table).filter { region == nil || $0.key == region }
         guard !open.isEmpty else {
             throw APIError(
                 404,
@@ -62,18 +62,18 @@ extension Telemetry {
     private func roll(_ shards: [String: [UInt64: UInt64]], of table: String) async throws(APIError)
     {
         var left = shards
-        let end = self.cluster.loop.now + Self.rollPatience
+        let end = self.cluster.loop.now + Self.rollTimeout
         while !left.isEmpty {
             guard self.cluster.loop.now < end else {
                 let count = left.values.reduce(0) { $0 + $1.count }
                 let regions = left.keys.sorted().joined(separator: ", ")
                 throw APIError(
                     409,
-                    "\(Figures.count(count, "shard")) of \(table) did not roll over in \(regions)",
+                    "\(DisplayFormat.count(count, "shard")) of \(table) did not roll over in \(regions)",
                     hint: "See atoll streams \(table), and atoll status."
                 )
             }
-            await self.tellToRoll(left)
+            await self.sendRollRequests(left)
             await self.cluster.loop.sleep(milliseconds: 20)
             let now = await self.streams().openShards(of: table)
             for (region, shards) in left {
@@ -85,13 +85,13 @@ extension Telemetry {
     }
 
     /// Sends the request to every node of the regions; each acts on the partitions that it leads.
-    private func tellToRoll(_ shards: [String: [UInt64: UInt64]]) async {
-        let requests = self.processes.nodes.filter(\.answers).compactMap {
+    private func sendRollRequests(_ shards: [String: [UInt64: UInt64]]) async {
+        let requests = self.processes.nodes.filter(\.shouldRespond).compactMap {
             node -> HTTPClient.Request? in
             guard let own = shards[node.region] else { return nil }
             let roll = own.sorted { $0.key < $1.key }.map { [$0.key, $0.value] }
             return NodeAPI.rollShards.request(.init { $0.roll = roll }, port: node.port)
         }
-        _ = await self.cluster.http.gather(requests)
+        _ = await self.cluster.http.sendAll(requests)
     }
 }

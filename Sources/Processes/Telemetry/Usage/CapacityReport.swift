@@ -17,9 +17,9 @@ public struct CapacityReport {
 
     /// Serves `GET /v1/capacity`; the caller has validated `regions`.
     @MainLoop
-    public static func answer(
-        _ request: SupervisorAPI.CapacityRequest,
-        _ usage: UsageDesk,
+    public static func respond(
+        to request: SupervisorAPI.CapacityRequest,
+        usage: UsageCollector,
         regions: [String],
         scale: CapacityScale?
     ) async throws(APIError) -> Capacity {
@@ -30,12 +30,12 @@ public struct CapacityReport {
         let listed = regions.flatMap { usage.resources(in: $0) ?? [] }.map(\.subject)
         let subjects = Set(listed).union(summary.entries.keys)
             .filter { regions.contains($0.region) && (table == nil || $0.table == table) }
-        let unheard = regions.filter { !usage.heard.contains($0) }
-        if let table, subjects.isEmpty, unheard.isEmpty {
-            let place = regions.count == 1 ? " in \(regions[0])" : ""
+        let silent = regions.filter { !usage.respondingRegions.contains($0) }
+        if let table, subjects.isEmpty, silent.isEmpty {
+            let location = regions.count == 1 ? " in \(regions[0])" : ""
             throw APIError(
                 404,
-                "there is no table \(table)\(place)",
+                "there is no table \(table)\(location)",
                 hint: "List the tables: atoll status"
             )
         }
@@ -44,7 +44,7 @@ public struct CapacityReport {
         return Capacity {
             ($0.capacity, $0.sinceNs, $0.nowNs) = (scale?.text ?? "off", summary.start, now)
             ($0.silentNodes, $0.endedNodes) = (usage.silent, summary.lost.sorted())
-            ($0.silentRegions, $0.tables) = (unheard, tables)
+            ($0.silentRegions, $0.tables) = (silent, tables)
         }
     }
 
@@ -54,43 +54,43 @@ public struct CapacityReport {
         var table = Capacity.Table()
         (table.table, table.index, table.region) = (subject.table, subject.index, subject.region)
         table.billingMode = resource.map { $0.isOnDemand ? "PAY_PER_REQUEST" : "PROVISIONED" }
-        table.reads = self.use(.read, entry, resource)
-        table.writes = self.use(.write, entry, resource)
+        table.reads = self.usageReport(.read, entry, resource)
+        table.writes = self.usageReport(.write, entry, resource)
         table.writes.replicatedUnits = Double(entry.replicated) / 2
-        table.partitions = entry.partitions.sorted { $0.key < $1.key }.map { place, part in
+        table.partitions = entry.partitions.sorted { $0.key < $1.key }.map { location, part in
             Capacity.Partition {
-                ($0.partition, $0.readUnits) = (place, Double(part.reads) / 2)
+                ($0.partition, $0.readUnits) = (location, Double(part.reads) / 2)
                 $0.writeUnits = Double(part.writes) / 2
-                ($0.readsRefused, $0.writesRefused) = (part.refused(.read), part.refused(.write))
+                ($0.readsRefused, $0.writesRefused) = (part.throttledCount(.read), part.throttledCount(.write))
             }
         }
         table.hottestKeys = self.hottest(.accessedKeys, subject)
         table.hottestItems = self.hottest(.accessedItems, subject)
         table.refusedKeys = self.hottest(.throttledKeys, subject)
         table.refusedItems = self.hottest(.throttledItems, subject)
-        let refusedKeys = self.keys(.throttledKeys, subject)
-        table.remedies = ThrottleReason.all.filter { entry.whole.throttles[$0] != nil }.map {
-            Remedy(subject: subject, reason: $0).text(entry.whole, refusedKeys)
+        let throttledKeys = self.keys(.throttledKeys, subject)
+        table.remedies = ThrottleReason.all.filter { entry.total.throttles[$0] != nil }.map {
+            ThrottleAdvice(subject: subject, reason: $0).text(entry.total, throttledKeys)
         }
         return table
     }
 
-    private func use(_ use: CapacityUse, _ entry: UsageLog.Entry, _ resource: CapacityResource?)
+    private func usageReport(_ use: CapacityUse, _ entry: UsageLog.Entry, _ resource: CapacityResource?)
         -> Capacity.Use
     {
         let allowance = resource?.allowance(use)
         let millionths = UInt64((self.scale ?? .real).millionths)
-        let limit = { (allowance: Allowance) in Double(allowance.unitsPerSecond * millionths) / 1e6
+        let limit = { (allowance: CapacityLimit) in Double(allowance.unitsPerSecond * millionths) / 1e6
         }
         return Capacity.Use {
-            $0.units = Double(entry.whole[use]) / 2
+            $0.units = Double(entry.total[use]) / 2
             $0.peakPerSecond = Double(entry.peak[use]) / 2
             $0.limitPerSecond = allowance.map(limit)
             // An on-demand limit doubles with its peaks, which the supervisor does not know.
             $0.limitMayHaveGrown = allowance?.cause == .keyRange
             $0.partitionLimitPerSecond = limit(.keyRange(use))
-            $0.refused = entry.whole.refused(use)
-            for (reason, count) in entry.whole.throttles where reason.use == use {
+            $0.refused = entry.total.throttledCount(use)
+            for (reason, count) in entry.total.throttles where reason.use == use {
                 $0.refusedFor[reason.cause.name] = count
             }
         }
@@ -101,7 +101,7 @@ public struct CapacityReport {
     }
 
     private func hottest(_ rule: HotKeys.Rule, _ subject: UsageSubject) -> [Capacity.Key] {
-        let amount = { (count: UInt64) in Double(count) / (rule.isOfAccesses ? 2 : 1) }
+        let amount = { (count: UInt64) in Double(count) / (rule.countsAccesses ? 2 : 1) }
         return self.keys(rule, subject).hottest.prefix(Self.keysMax).map { key in
             Capacity.Key {
                 ($0.key, $0.partition) = (key.text, key.partition)

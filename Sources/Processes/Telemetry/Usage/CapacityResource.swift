@@ -5,7 +5,7 @@ public import Throttling
 /// A table or global secondary index with its capacity settings, from its region's catalog.
 public struct CapacityResource: Equatable {
     /// The read or write capacity, in units per second.
-    public struct Terms: Equatable {
+    public struct Settings: Equatable {
         /// The current provisioned capacity; zero in on-demand mode.
         public var provisioned: UInt64
         var warm: UInt64
@@ -21,8 +21,8 @@ public struct CapacityResource: Equatable {
     public var subject: UsageSubject
     public var status: String
     public var isOnDemand: Bool
-    public var reads: Terms
-    public var writes: Terms
+    public var reads: Settings
+    public var writes: Settings
     var tableClass: String
     public var isGlobal: Bool
     public var streamLabel: String?
@@ -34,7 +34,7 @@ public struct CapacityResource: Equatable {
     init(_ entry: NodeAPI.Resource, in region: String) {
         self.subject = UsageSubject(region: region, table: entry.table, index: entry.index)
         (self.status, self.isOnDemand) = (entry.status, entry.isOnDemand)
-        (self.reads, self.writes) = (Terms(entry.reads), Terms(entry.writes))
+        (self.reads, self.writes) = (Settings(entry.reads), Settings(entry.writes))
         (self.isGlobal, self.streamLabel) = (entry.isGlobal, entry.streamLabel)
         (self.partitionKey, self.sortKey) = (entry.partitionKey, entry.sortKey)
         (self.tableClass, self.insightRules) = (entry.class, entry.insightRules)
@@ -44,10 +44,10 @@ public struct CapacityResource: Equatable {
         (self.reads.provisioned, self.writes.provisioned)
     }
 
-    public subscript(use: CapacityUse) -> Terms { use == .read ? self.reads : self.writes }
+    public subscript(use: CapacityUse) -> Settings { use == .read ? self.reads : self.writes }
 
     /// Returns the limit; in on-demand mode it is the initial one, which peaks may have raised.
-    func allowance(_ use: CapacityUse) -> Allowance {
+    func allowance(_ use: CapacityUse) -> CapacityLimit {
         self.isOnDemand
             ? .onDemand(warm: self[use].warm, peak: 0, maximum: self[use].maximum)
             : .provisioned(self[use].provisioned)

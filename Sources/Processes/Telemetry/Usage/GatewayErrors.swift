@@ -5,21 +5,21 @@ struct GatewayErrors {
     private struct Row: Hashable {
         var subject: UsageSubject
         var operation: String
-        var ending: String
+        var counterName: String
     }
 
     private var epoch: UInt64 = 0
     private var seen: [Row: UInt64] = [:]
 
     /// Adds the increase since the last response; a stale response adds nothing.
-    mutating func take(_ answer: GatewayAPI.Usage, into round: inout UsageRound) {
-        guard answer.epoch >= self.epoch else { return }
-        if answer.epoch > self.epoch {
-            (self.epoch, self.seen) = (answer.epoch, [:])
+    mutating func addIncrements(from response: GatewayAPI.Usage, to round: inout UsageRound) {
+        guard response.epoch >= self.epoch else { return }
+        if response.epoch > self.epoch {
+            (self.epoch, self.seen) = (response.epoch, [:])
         }
-        for entry in answer.errors {
+        for entry in response.errors {
             let subject = UsageSubject(region: entry.region, table: entry.table)
-            let row = Row(subject: subject, operation: entry.operation, ending: entry.ending)
+            let row = Row(subject: subject, operation: entry.operation, counterName: entry.ending)
             let (count, before) = (entry.count, self.seen[row] ?? 0)
             guard count > before else { continue }
             self.seen[row] = count

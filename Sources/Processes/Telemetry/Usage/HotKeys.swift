@@ -1,32 +1,32 @@
 public import ControlAPI
 public import Primitives
 
-/// What is known of the hottest keys of a table or an index, put together from nodes and times.
+/// The hottest keys of a table or index, merged across nodes and time.
 ///
-/// Each list that goes in names some keys and a bound for all others. So every key has bounds that
-/// hold: it weighs what was seen of it, and at most what the lists that lack it may have left out.
+/// Each input lists some keys and an upper bound for all others. A key's weight is therefore at
+/// least its observed weight, and at most that plus the bounds of the lists that omit it.
 public struct HotKeys: Equatable, Sendable {
-    /// By the names of Contributor Insights.
+    /// The kinds of ranking, with their Contributor Insights codes.
     public enum Rule: String, Sendable {
         case accessedKeys = "PKC"
         case accessedItems = "SKC"
         case throttledKeys = "PKT"
         case throttledItems = "SKT"
 
-        /// Else it weighs refusals, one each; accesses are in half units.
-        public var isOfAccesses: Bool { self == .accessedKeys || self == .accessedItems }
-        public var isOfItems: Bool { self == .accessedItems || self == .throttledItems }
+        /// Whether the weights are accesses in half units; otherwise they count throttled requests.
+        public var countsAccesses: Bool { self == .accessedKeys || self == .accessedItems }
+        public var isPerItem: Bool { self == .accessedItems || self == .throttledItems }
     }
 
     public struct Key: Equatable, Sendable {
         public let text: String
-        /// Where it lay last.
+        /// The partition that last held the key.
         public fileprivate(set) var partition: Int?
         public fileprivate(set) var reads: UInt64 = 0
         public fileprivate(set) var writes: UInt64 = 0
-        /// What it weighs at least; of accesses a write counts for three reads.
+        /// A lower bound on the key's weight; for accesses, a write counts as three reads.
         public fileprivate(set) var least: UInt64 = 0
-        /// And so much more at most.
+        /// The most by which the true weight can exceed ``least``.
         public fileprivate(set) var error: UInt64 = 0
 
         fileprivate mutating func merge(_ other: Key) {
@@ -40,15 +40,15 @@ public struct HotKeys: Equatable, Sendable {
 
     /// The weight of all keys; exact.
     public private(set) var total: UInt64 = 0
-    /// No key that is not here weighs more.
+    /// An upper bound on the weight of any unlisted key.
     public private(set) var othersMax: UInt64 = 0
-    /// There were at least so many keys.
+    /// A lower bound on the number of distinct keys.
     public private(set) var keyCount: UInt64 = 0
     private var keys: [String: Key] = [:]
 
     public init() {}
 
-    /// As a node tells them.
+    /// Converts a node's ranking.
     public init(_ list: NodeAPI.Usage.Ranking, _ rule: Rule) {
         self.total = list.total
         self.othersMax = list.othersMax
@@ -61,7 +61,7 @@ public struct HotKeys: Equatable, Sendable {
                     partition: entry.partition,
                     reads: reads,
                     writes: writes,
-                    least: reads &+ writes &* (rule.isOfAccesses ? 3 : 1),
+                    least: reads &+ writes &* (rule.countsAccesses ? 3 : 1),
                     error: entry.error ?? 0
                 )
             )
@@ -72,12 +72,12 @@ public struct HotKeys: Equatable, Sendable {
 
     public subscript(text: String) -> Key? { self.keys[text] }
 
-    /// What is known to weigh most comes first.
+    /// The keys, in descending order of their lower bounds.
     public var hottest: [Key] {
         self.keys.values.sorted { ($1.least, $0.text) < ($0.least, $1.text) }
     }
 
-    /// Adds those of another node or a later time.
+    /// Merges the keys of another node or a later period.
     public mutating func merge(_ other: HotKeys) {
         if other.othersMax > 0 {
             for text in Array(self.keys.keys) where other.keys[text] == nil {
@@ -93,7 +93,7 @@ public struct HotKeys: Equatable, Sendable {
         self.keyCount = max(self.keyCount, other.keyCount, UInt64(self.keys.count))
     }
 
-    /// Keeps so many.
+    /// Keeps only the `count` hottest keys.
     public mutating func trim(to count: Int) {
         guard self.keys.count > count else { return }
         for key in self.hottest.dropFirst(count) {

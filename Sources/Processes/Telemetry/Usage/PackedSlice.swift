@@ -70,7 +70,7 @@ extension ByteWriter {
     }
 
     fileprivate mutating func entry(_ entry: UsageLog.Entry) {
-        self.consumption(entry.whole)
+        self.consumption(entry.total)
         self.varint(entry.replicated)
         self.consumption(entry.peak)
         self.varint(UInt64(entry.partitions.count))
@@ -107,7 +107,7 @@ extension ByteReader {
 
     fileprivate mutating func entry() throws(DecodingError) -> UsageLog.Entry {
         var entry = UsageLog.Entry()
-        entry.whole = try self.consumption()
+        entry.total = try self.consumption()
         entry.replicated = try self.varint()
         entry.peak = try self.consumption()
         for _ in 0..<(try self.count()) {

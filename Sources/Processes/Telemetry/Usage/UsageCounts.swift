@@ -7,7 +7,7 @@ public struct UsageSubject: Hashable, Comparable {
     public var table: String
     public var index: String?
 
-    public static func < (lhs: Self, rhs: Self) -> Bool {
+    public static func < (_ lhs: Self, _ rhs: Self) -> Bool {
         (lhs.table, lhs.index ?? "", lhs.region) < (rhs.table, rhs.index ?? "", rhs.region)
     }
 }
@@ -68,7 +68,7 @@ public struct Consumption: Equatable {
 
     public subscript(use: CapacityUse) -> UInt64 { use == .read ? self.reads : self.writes }
 
-    public func refused(_ use: CapacityUse) -> UInt64 {
+    public func throttledCount(_ use: CapacityUse) -> UInt64 {
         self.throttles.reduce(0) { $0 &+ ($1.key.use == use ? $1.value : 0) }
     }
 
@@ -171,8 +171,8 @@ public struct UsageCounts: Equatable {
             own.lags[arrivals.source, default: Durations()].add(arrivals.lags)
         }
         self.merge(own)
-        guard let place = cell.partition else { return }
-        self.partitions[place, default: Consumption()].merge(own.consumption)
+        guard let position = cell.partition else { return }
+        self.partitions[position, default: Consumption()].merge(own.consumption)
     }
 
     public mutating func add(requests row: NodeAPI.Usage.Requests) {

@@ -1,41 +1,41 @@
-/// Who used what in the recent past, by partition and by key.
+/// Recent capacity usage by table, partition and key.
 ///
-/// It keeps ten seconds together for a quarter of an hour and minutes for a day; where that would
-/// be more than ``weightMax`` figures, the oldest go.
+/// It keeps ten-second slices for 15 minutes and one-minute slices for a day. Beyond ``weightMax``
+/// values, it drops the oldest.
 public struct UsageLog {
     public struct Entry {
-        public var whole = Consumption()
-        /// Of the writes, in half units.
+        public var total = Consumption()
+        /// The replicated share of the writes, in half units.
         public var replicated: UInt64 = 0
-        /// The most half units a second, between two rounds that are about a second apart.
+        /// The peak rate in half units per second, measured over about a second.
         var peak = Consumption()
         public var partitions: [Int: Consumption] = [:]
 
         init() {}
 
         fileprivate init(_ counts: UsageCounts) {
-            self.whole = counts.consumption
+            self.total = counts.consumption
             self.replicated = counts.replicated.sum
             self.partitions = counts.partitions
         }
 
         fileprivate mutating func merge(_ other: Entry) {
-            self.whole.merge(other.whole)
+            self.total.merge(other.total)
             self.replicated &+= other.replicated
             self.peak.reads = max(self.peak.reads, other.peak.reads)
             self.peak.writes = max(self.peak.writes, other.peak.writes)
-            for (place, part) in other.partitions {
-                self.partitions[place, default: Consumption()].merge(part)
+            for (position, part) in other.partitions {
+                self.partitions[position, default: Consumption()].merge(part)
             }
         }
     }
 
     public struct Slice {
-        /// On the wall clock.
+        /// The slice's start on the wall clock.
         public var start: UInt64
         public var entries: [UsageSubject: Entry] = [:]
         public var keys: [UsageRound.Ranking: HotKeys] = [:]
-        /// Nodes that took something with them.
+        /// The nodes that lost unreported counts.
         public var lost: Set<String> = []
 
         var weight: Int {
@@ -57,19 +57,19 @@ public struct UsageLog {
 
     static let sliceLength: UInt64 = 10_000_000_000
     static let keptFor: UInt64 = 86_400_000_000_000
-    /// About a megabyte with short keys.
+    /// The most values to keep, which take about a megabyte with short keys.
     private static let weightMax = 50_000
     private static let minute: UInt64 = 60_000_000_000
     private static let keysMax = (recent: 100, earlier: 25)
 
-    /// From when on it has all that was collected.
+    /// The time since which the log has everything that was collected.
     public private(set) var since: UInt64
-    /// The oldest first, and only those in which something happened.
+    /// The one-minute slices that had activity, oldest first.
     private var minutes: [PackedSlice] = []
     private var recent: [PackedSlice] = []
     /// The newest slice, which still changes and is therefore not packed.
     private var current: Slice?
-    /// Rounds that are too close together for a rate are taken as one.
+    /// The combined usage of the latest rounds, until they span enough time for a rate.
     private var running: [UsageSubject: Consumption] = [:]
     private var runningSpan: UInt64 = 0
 
@@ -78,12 +78,12 @@ public struct UsageLog {
     public mutating func add(_ round: UsageRound) {
         var slice = Slice(
             start: round.at - round.at % Self.sliceLength,
-            entries: round.counts.mapValues(Entry.init).filter { $0.value.whole != Consumption() },
+            entries: round.counts.mapValues(Entry.init).filter { $0.value.total != Consumption() },
             keys: round.keys,
             lost: Set(round.lost)
         )
         for (subject, entry) in slice.entries {
-            self.running[subject, default: Consumption()].merge(entry.whole)
+            self.running[subject, default: Consumption()].merge(entry.total)
         }
         self.runningSpan += round.span
         if self.runningSpan >= 900_000_000 {
@@ -95,13 +95,13 @@ public struct UsageLog {
         guard !slice.entries.isEmpty || !slice.keys.isEmpty || !slice.lost.isEmpty else { return }
         if self.current.map({ $0.start < slice.start }) ?? true {
             if let current = self.current { self.recent.append(PackedSlice(current)) }
-            self.age(now: round.at)
+            self.compact(now: round.at)
             self.current = Slice(start: slice.start)
         }
         self.current?.merge(slice, keysMax: Self.keysMax.recent)
     }
 
-    /// Of less than a second what it has so far.
+    /// The per-second rates of the combined rounds, treating a shorter span as a full second.
     private var runningRates: [UsageSubject: Consumption] {
         let milliseconds = max(self.runningSpan / 1_000_000, 1_000)
         return self.running.mapValues {
@@ -112,7 +112,7 @@ public struct UsageLog {
         }
     }
 
-    private mutating func age(now: UInt64) {
+    private mutating func compact(now: UInt64) {
         while let slice = self.recent.first, slice.start + 15 * Self.minute < now {
             let start = self.recent.removeFirst().start / Self.minute * Self.minute
             let isBegun = self.minutes.last?.start == start
@@ -134,7 +134,7 @@ public struct UsageLog {
         }
     }
 
-    /// The oldest first.
+    /// Returns the slices that start in the interval, oldest first.
     public func slices(from: UInt64, to: UInt64) -> [Slice] {
         func isWanted(_ start: UInt64) -> Bool { start >= from && start < to }
         var slices = (self.minutes + self.recent).filter { isWanted($0.start) }.map(\.unpacked)
@@ -142,9 +142,9 @@ public struct UsageLog {
         return slices
     }
 
-    /// All of the last so many nanoseconds and a little more, as one slice that says since when.
+    /// Merges the last `span` nanoseconds, rounded out to slice boundaries, into one slice.
     ///
-    /// Its keys are together, whichever rules of Contributor Insights they were counted under.
+    /// Hot keys are combined across Contributor Insights rule names.
     public func summary(last span: UInt64, now: UInt64) -> Slice {
         let from = now - min(now, span)
         let length = span > 15 * Self.minute ? Self.minute : Self.sliceLength

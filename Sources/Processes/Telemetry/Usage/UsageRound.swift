@@ -30,7 +30,7 @@ public struct UsageRound {
     /// Nodes that lost counts before reporting them.
     public var lost: [String] = []
     /// Regions in which at least one node responded.
-    public var heard: Set<String> = []
+    public var respondingRegions: Set<String> = []
     /// Regions that have unresponsive nodes or lost counts.
     public var incomplete: Set<String> = []
     /// Regions whose tables or indexes may have changed.

@@ -1,9 +1,11 @@
-/// What was counted since the supervisor began, of the tables and indexes that there are.
+/// The usage of existing tables and indexes since the supervisor started.
 public struct UsageTotals {
     public private(set) var counts: [UsageSubject: UsageCounts] = [:]
-    /// By region.
+    /// The number of user errors, by region.
     public private(set) var userErrors: [String: UInt64] = [:]
-    /// Absent at the last sweep: they go at the next, so that a scrape still sees their end.
+    /// The resources that were missing at the last sweep.
+    ///
+    /// The next sweep removes them, so that a scrape still sees their final counts.
     private var absent: Set<UsageSubject> = []
     private var sweptMinute: UInt64 = 0
 

@@ -1,15 +1,15 @@
 import History
 
-/// Judges each key as a register: in each region, or in all together if its table is strong.
+/// Checks each key as a linearizable register: per region, or across regions for an MRSC table.
 ///
-/// Operations of one region are judged together. A key that several regions write is judged where
-/// apply lines tell when the others' writes landed; elsewhere it is counted as not judged. A region
-/// that left the table and came back is judged for each of its lives.
+/// A key that several regions write is checked only if apply records show when the remote writes
+/// arrived; otherwise it counts as not judged. A region that left the table and rejoined is checked
+/// once per incarnation.
 struct LinearizabilityCheck {
-    private let file: CaseFile
+    private let file: HistoryIndex
     private let plan: CheckPlan
     private var builder: RegisterBuilder
-    private var lives: Lives
+    private var incarnations: RegionIncarnations
     private var result: CheckResult
     private var chained = 0
     private var searched = 0
@@ -18,24 +18,24 @@ struct LinearizabilityCheck {
     private var operations = 0
     private var firstUnknown: String?
 
-    init(_ check: Check, _ file: CaseFile, _ plan: CheckPlan) {
+    init(_ check: Check, _ file: HistoryIndex, _ plan: CheckPlan) {
         self.result = CheckResult(check)
         self.file = file
         self.plan = plan
         self.builder = RegisterBuilder(file)
-        self.lives = Lives(file)
+        self.incarnations = RegionIncarnations(file)
     }
 
     mutating func run() -> CheckResult {
         var rows: [UInt32] = []
         for key in 0..<self.file.keyCount {
             if self.result.check == .acrossRegions {
-                guard self.plan.takesAllForStrong || self.file.isStrong(key) else { continue }
-                let life = Life(partition: nil, rows: Array(self.file.operations[key]))
-                self.judge(key, nil, life, isForeign: false)
+                guard self.plan.treatsAllAsStrong || self.file.isStrong(key) else { continue }
+                let incarnation = RegionIncarnation(partition: nil, rows: Array(self.file.operations[key]))
+                self.checkKey(key, in: nil, during: incarnation, isForeign: false)
                 continue
             }
-            // What holds in all regions together holds in each.
+            // Linearizability across regions implies it within each region.
             if self.file.isStrong(key) { continue }
             let (regions, writers) = self.regions(of: key)
             for region in regions {
@@ -43,18 +43,18 @@ struct LinearizabilityCheck {
                 for row in self.file.operations[key]
                 where self.file.operation(row).region == region { rows.append(row) }
                 let isForeign = writers.contains { $0 != region }
-                for life in self.lives.divide(key, in: region, rows) {
-                    self.judge(key, region, life, isForeign: isForeign)
+                for incarnation in self.incarnations.split(key: key, in: region, rows: rows) {
+                    self.checkKey(key, in: region, during: incarnation, isForeign: isForeign)
                 }
             }
         }
         self.result.judged = self.chained + self.searched
-        self.result.figures = [
-            Figure("operations", self.operations),
-            Figure("by chains", self.chained),
-            Figure("by search", self.searched),
-            Figure("not judged, written elsewhere", self.foreign),
-            Figure("undecided", self.undecided),
+        self.result.metrics = [
+            CheckMetric("operations", self.operations),
+            CheckMetric("by chains", self.chained),
+            CheckMetric("by search", self.searched),
+            CheckMetric("not judged, written elsewhere", self.foreign),
+            CheckMetric("undecided", self.undecided),
         ]
         if let firstUnknown, self.result.verdict.isValid {
             self.result.verdict = .unknown(firstUnknown)
@@ -62,7 +62,7 @@ struct LinearizabilityCheck {
         return self.result
     }
 
-    /// The regions that were asked about a key, and those that may have written it.
+    /// Returns the regions that received requests for a key, and those that may have written it.
     private func regions(of key: Int) -> (asked: [RegionRank], wrote: [RegionRank]) {
         var asked: [RegionRank] = []
         var wrote: [RegionRank] = []
@@ -74,43 +74,43 @@ struct LinearizabilityCheck {
             }
         }
         for row in self.file.applied[key] {
-            let region = self.file.decision(row).stamp.region
+            let region = self.file.decision(row).timestamp.region
             if !wrote.contains(region) { wrote.append(region) }
         }
         return (asked.sorted(), wrote)
     }
 
-    private mutating func judge(_ key: Int, _ region: RegionRank?, _ life: Life, isForeign: Bool) {
+    private mutating func checkKey(_ key: Int, in region: RegionRank?, during incarnation: RegionIncarnation, isForeign: Bool) {
         do throws(RegisterProblem) {
-            try self.builder.build(key: key, region: region, life, isForeign: isForeign)
+            try self.builder.build(key: key, region: region, incarnation, isForeign: isForeign)
         } catch {
             switch error {
             case .foreign: self.foreign += 1
-            case .unknown(let why): self.undecide(key, region, why)
+            case .unknown(let why): self.recordInconclusive(key: key, region: region, reason: why)
             case .contradiction(let counterexample):
                 self.chained += 1
-                self.operations += life.rows.count
-                self.violate(key, region, counterexample)
+                self.operations += incarnation.rows.count
+                self.recordViolation(key: key, region: region, counterexample)
             }
             return
         }
         guard !self.builder.register.steps.isEmpty else { return }
-        self.operations += life.rows.count
-        var chains = ChainCheck(self.file, self.builder)
+        self.operations += incarnation.rows.count
+        var chains = WriteChainCheck(self.file, self.builder)
         switch chains.run() {
         case .valid: self.chained += 1
         case .invalid(let counterexample):
             self.chained += 1
-            self.violate(key, region, counterexample)
-        case .open: self.search(key, region)
+            self.recordViolation(key: key, region: region, counterexample)
+        case .open: self.searchOrder(key: key, region: region)
         }
     }
 
-    private mutating func search(_ key: Int, _ region: RegionRank?) {
+    private mutating func searchOrder(key: Int, region: RegionRank?) {
         let steps = self.builder.register.steps
-        // The order of the region's log nearly always is one, and is found at once.
+        // The region's log order is nearly always a linearization, and is found quickly.
         let byLog = self.builder.stepsByLog
-        var guided = OrderSearch(byLog)
+        var guided = LinearizationSearch(byLog)
         // Even then each step is taken once, past all earlier ones that may never have happened.
         let oneWalk = byLog.count * (8 + 2 * byLog.count { !$0.isRequired })
         let configurations = 50_000 + 4 * byLog.count
@@ -118,14 +118,14 @@ struct LinearizabilityCheck {
             self.searched += 1
             return
         }
-        var search = OrderSearch(steps)
-        let answer = search.run(
+        var search = LinearizationSearch(steps)
+        let response = search.run(
             stepsMax: self.plan.stepsMax,
             configurationsMax: self.plan.configurationsMax
         )
-        switch answer {
+        switch response {
         case .valid: self.searched += 1
-        case .unknown(let why): self.undecide(key, region, why)
+        case .unknown(let why): self.recordInconclusive(key: key, region: region, reason: why)
         case .invalid:
             self.searched += 1
             // Counterexamples are costly here, and one is enough.
@@ -133,25 +133,25 @@ struct LinearizabilityCheck {
                 self.result.violations += 1
                 return
             }
-            var shrinking = Shrinking(steps, self.plan)
+            var shrinking = CounterexampleShrinker(steps, self.plan)
             shrinking.run()
             var lines = shrinking.steps.map { self.file.text($0) }
             if shrinking.isCut { lines.insert("(earlier operations do not matter)", at: 0) }
             let summary = "these operations are not linearizable"
-            self.violate(key, region, Counterexample(summary, lines))
+            self.recordViolation(key: key, region: region, Counterexample(summary, lines))
         }
     }
 
-    private mutating func undecide(_ key: Int, _ region: RegionRank?, _ why: String) {
+    private mutating func recordInconclusive(key: Int, region: RegionRank?, reason why: String) {
         self.undecided += 1
-        self.firstUnknown = self.firstUnknown ?? "\(self.place(key, region)): \(why)"
+        self.firstUnknown = self.firstUnknown ?? "\(self.locationText(key: key, region: region)): \(why)"
     }
 
-    private mutating func violate(_ key: Int, _ region: RegionRank?, _ found: Counterexample) {
-        self.result.violate("\(self.place(key, region)): \(found.summary)", found.lines)
+    private mutating func recordViolation(key: Int, region: RegionRank?, _ found: Counterexample) {
+        self.result.recordViolation("\(self.locationText(key: key, region: region)): \(found.summary)", found.lines)
     }
 
-    private func place(_ key: Int, _ region: RegionRank?) -> String {
+    private func locationText(key: Int, region: RegionRank?) -> String {
         self.file.text(key) + (region.map { " in \(self.file.names.display(region: $0))" } ?? "")
     }
 }

@@ -1,13 +1,13 @@
 import History
 
-/// What a step demands of the register.
-enum Requirement: Equatable {
+/// The state that a step requires the register to be in.
+enum RegisterPrecondition: Equatable {
     case any, nothing, exists
     case item(WriteName)
     case not(WriteName)
 }
 
-/// What a step does to the register.
+/// The change that a step makes to the register.
 enum RegisterEffect: Equatable {
     case keep, clear
     case set(WriteName)
@@ -17,37 +17,37 @@ enum RegisterEffect: Equatable {
     }
 }
 
-/// One operation on one key as a step of a register: it happens at one moment in its span.
-struct Step {
+/// An operation on one key that takes effect atomically at some point in its interval.
+struct RegisterStep {
     enum Source: Equatable {
         /// A row of the operations.
         case operation(UInt32)
-        /// A row of the decisions: another region's write lands here.
-        case landing(UInt32)
+        /// The row of the apply record for a write replicated from another region.
+        case replicated(UInt32)
         /// The item was there before the history began.
-        case earlier(WriteName)
+        case preexisting(WriteName)
     }
 
     var call: UInt32
-    /// `UInt32.max` while nobody knows that it happened.
+    /// The end position, or `UInt32.max` if the step is not known to have happened.
     var end: UInt32
-    var requirement: Requirement
+    var requirement: RegisterPrecondition
     var effect: RegisterEffect
     var source: Source
     /// It certainly happened; otherwise it may be left out.
     var isRequired: Bool
 }
 
-/// One key in one region or in all, ready to be judged.
+/// The steps on one key, in one region or in all, ready to be checked.
 struct Register {
     var key: Int
     /// Nil for all regions.
     var region: RegionRank?
-    var steps: [Step] = []
+    var steps: [RegisterStep] = []
 }
 
-extension Requirement {
-    /// It speaks of the item without naming it.
+extension RegisterPrecondition {
+    /// Whether the precondition constrains the item without identifying its version.
     var isBlind: Bool {
         switch self {
         case .exists, .not: true
@@ -64,12 +64,12 @@ extension Requirement {
     }
 }
 
-/// Why a register is not judged by search.
+/// The reason why a register is not searched.
 enum RegisterProblem: Error {
-    /// Two facts exclude each other already.
+    /// Two records already contradict each other.
     case contradiction(Counterexample)
-    /// The history does not say enough.
+    /// The history has too little information.
     case unknown(String)
-    /// Other regions wrote the key, and nothing tells when their writes landed here.
+    /// Other regions wrote the key, and no record shows when their writes arrived.
     case foreign
 }

@@ -2,55 +2,55 @@ import History
 
 /// Turns operations on one key, in one region or in all, into the steps of a register.
 ///
-/// Writes of other regions that landed here are steps, too: their replicas' apply lines are the
-/// evidence of when (between the write's invocation and the first line) and after what.
+/// Writes replicated from other regions are steps too. Their apply records show what they replaced
+/// and when they arrived: between the write's invocation and its first record.
 struct RegisterBuilder {
-    private let file: CaseFile
+    private let file: HistoryIndex
     /// By write: its step in the register being built, or `none`.
     private var slots: [UInt32]
     private(set) var register = Register(key: 0, region: 0)
 
-    init(_ file: CaseFile) {
+    init(_ file: HistoryIndex) {
         self.file = file
-        self.slots = [UInt32](repeating: CaseFile.none, count: file.names.writeCount)
+        self.slots = [UInt32](repeating: HistoryIndex.none, count: file.names.writeCount)
     }
 
     func slot(of write: WriteName) -> Int? {
         let slot = self.slots[Int(write.number)]
-        return slot == CaseFile.none ? nil : Int(slot)
+        return slot == HistoryIndex.none ? nil : Int(slot)
     }
 
-    /// The next register; forgets the former.
+    /// Builds a register, replacing the previous one.
     mutating func build(
         key: Int,
         region: RegionRank?,
-        _ life: Life,
+        _ incarnation: RegionIncarnation,
         isForeign: Bool
     ) throws(RegisterProblem) {
-        for step in self.register.steps { self.place(step, CaseFile.none) }
+        for step in self.register.steps { self.setSlot(of: step, to: HistoryIndex.none) }
         self.register = Register(key: key, region: region)
-        for row in life.rows { try self.add(row, isForeign: isForeign) }
-        if isForeign || life.partition != nil { try self.addLandings(life.partition) }
-        try self.resolve()
-        if self.mayRestOnUnnamedItem { throw .foreign }
-        self.dropIdleOptions()
+        for row in incarnation.rows { try self.add(row, isForeign: isForeign) }
+        if isForeign || incarnation.partition != nil { try self.addReplicatedWrites(partition: incarnation.partition) }
+        try self.resolveObservedWrites()
+        if self.mayDependOnUnnamedItem { throw .foreign }
+        self.dropUnobservedWrites()
     }
 
-    /// Something demands only that an item be there, and the table may have begun with one that
-    /// has no name.
-    private var mayRestOnUnnamedItem: Bool {
+    /// Whether a step requires only that an item exists, and an unnamed preloaded item could
+    /// satisfy it.
+    private var mayDependOnUnnamedItem: Bool {
         let steps = self.register.steps
-        return self.file.loaded.has(KeyName(UInt32(self.register.key)), self.file.names)
+        return self.file.loaded.contains(KeyName(UInt32(self.register.key)), names: self.file.names)
             && steps.contains { $0.requirement == .exists }
-            && !steps.contains { $0.source.isEarlier }
+            && !steps.contains { $0.source.isPreexisting }
     }
 
-    private mutating func place(_ step: Step, _ slot: UInt32) {
+    private mutating func setSlot(of step: RegisterStep, to slot: UInt32) {
         if let write = step.effect.written { self.slots[Int(write.number)] = slot }
     }
 
-    private mutating func append(_ step: Step) {
-        self.place(step, UInt32(self.register.steps.count))
+    private mutating func append(_ step: RegisterStep) {
+        self.setSlot(of: step, to: UInt32(self.register.steps.count))
         self.register.steps.append(step)
     }
 
@@ -64,8 +64,8 @@ struct RegisterBuilder {
         guard operation.outcome != .failed else { return }
         if operation.kind == .get {
             // A transaction's condition that failed is a read, too.
-            let isAnswered = operation.outcome == .ok || operation.outcome == .conditionFailed
-            guard isAnswered, operation.isConsistent else { return }
+            let hasResponse = operation.outcome == .ok || operation.outcome == .conditionFailed
+            guard hasResponse, operation.isConsistent else { return }
         }
         let requirement = try self.requirement(of: operation)
         var effect = RegisterEffect.keep
@@ -73,7 +73,7 @@ struct RegisterBuilder {
             effect = operation.kind == .delete ? .clear : .set(write)
         }
         if effect == .keep, requirement == .any { return }
-        var step = Step(
+        var step = RegisterStep(
             call: operation.invoked,
             end: operation.returned,
             requirement: requirement,
@@ -81,9 +81,9 @@ struct RegisterBuilder {
             source: .operation(row),
             isRequired: operation.outcome != .open
         )
-        if isForeign, operation.isPart, effect != .keep, requirement != .any {
-            // Another region's write may land between a transaction's look at an item and its own
-            // write: nothing but transactions waits for transactions.
+        if isForeign, operation.isInTransaction, effect != .keep, requirement != .any {
+            // A replicated write may arrive between a transaction's read of an item and its write,
+            // because only transactions wait for transactions.
             step.effect = .keep
             if step.isRequired { self.append(step) }
             step.effect = effect
@@ -92,29 +92,29 @@ struct RegisterBuilder {
         self.append(step)
     }
 
-    private func requirement(of operation: Operation) throws(RegisterProblem) -> Requirement {
-        let seen: Requirement? =
+    private func requirement(of operation: Operation) throws(RegisterProblem) -> RegisterPrecondition {
+        let seen: RegisterPrecondition? =
             switch operation.seen {
             case .unknown: nil
             case .nothing: .nothing
             case .write(let write): .item(write)
             }
-        let isRefused = operation.outcome == .conditionFailed
+        let isRejected = operation.outcome == .conditionFailed
         let holds: Bool?
-        let blind: Requirement
+        let blind: RegisterPrecondition
         switch (operation.condition, operation.seen) {
         case (.none, _):
             return seen ?? .any
         case (.previous(let write), let seen):
             holds = seen == .unknown ? nil : seen == .write(write)
-            blind = isRefused ? .not(write) : .item(write)
+            blind = isRejected ? .not(write) : .item(write)
         case (.exists(let exists), let seen):
             holds = seen == .unknown ? nil : (seen != .nothing) == exists
-            blind = exists != isRefused ? .exists : .nothing
+            blind = exists != isRejected ? .exists : .nothing
         }
-        if let holds, holds == isRefused {
+        if let holds, holds == isRejected {
             let what =
-                isRefused
+                isRejected
                 ? "failed on an item that satisfies it"
                 : "passed on an item that does not satisfy it"
             throw .contradiction(Counterexample("a condition \(what)", [self.file.text(operation)]))
@@ -124,7 +124,7 @@ struct RegisterBuilder {
 
     // MARK: Writes of other regions
 
-    private mutating func addLandings(_ partition: UInt64?) throws(RegisterProblem) {
+    private mutating func addReplicatedWrites(partition: UInt64?) throws(RegisterProblem) {
         let region = self.register.region
         let applied = self.file.evidence.applied
         let rows = self.file.applied[self.register.key].filter {
@@ -137,33 +137,34 @@ struct RegisterBuilder {
         // entry can apply several versions of a key.
         let log = rows.sorted { left, right in
             let (left, right) = (applied[Int(left)], applied[Int(right)])
-            return (left.partition, left.sequence, left.stamp, left.rank)
-                < (right.partition, right.sequence, right.stamp, right.rank)
+            return (left.partition, left.sequence, left.timestamp, left.rank)
+                < (right.partition, right.sequence, right.timestamp, right.rank)
         }
-        var before: Applied?
+        var before: AppliedRecord?
         for row in log {
             let record = applied[Int(row)]
-            if let before, before.partition == record.partition, before.stamp == record.stamp {
+            if let before, before.partition == record.partition, before.timestamp == record.timestamp {
                 continue
             }
             var isNext = before?.partition == record.partition
-            // A process that ends between its commit and its lines leaves a gap in them.
-            if isNext, let before, let missing = record.against, missing > before.stamp {
+            // A process that dies after committing but before recording leaves a gap in the
+            // records.
+            if isNext, let before, let missing = record.against, missing > before.timestamp {
                 guard missing.region == region else { throw .foreign }
                 isNext = false
             }
-            // What the region itself wrote in an earlier life lands here, too.
-            if record.stamp.region != region || partition != nil && !record.isDelete {
-                try self.land(row, record, after: isNext ? before : nil)
+            // The region's own writes from an earlier incarnation also arrive by replication.
+            if record.timestamp.region != region || partition != nil && !record.isDelete {
+                try self.addReplicatedWrite(row: row, record: record, after: isNext ? before : nil)
             }
             before = record
         }
     }
 
-    private mutating func land(
-        _ row: UInt32,
-        _ record: Applied,
-        after before: Applied?
+    private mutating func addReplicatedWrite(
+        row: UInt32,
+        record: AppliedRecord,
+        after before: AppliedRecord?
     ) throws(RegisterProblem) {
         var effect = RegisterEffect.clear
         if !record.isDelete {
@@ -171,7 +172,7 @@ struct RegisterBuilder {
             guard self.slot(of: write) == nil else { return }
             effect = .set(write)
         }
-        var requirement = Requirement.any
+        var requirement = RegisterPrecondition.any
         if let before {
             if before.isDelete {
                 requirement = .nothing
@@ -181,61 +182,61 @@ struct RegisterBuilder {
         }
         let writer = record.write.name.flatMap { self.file.writer(of: $0) }
         self.append(
-            Step(
+            RegisterStep(
                 call: writer.map { self.file.evidence.operations[Int($0)].invoked } ?? 0,
                 end: record.rank,
                 requirement: requirement,
                 effect: effect,
-                source: .landing(row),
+                source: .replicated(row),
                 isRequired: true
             )
         )
     }
 
-    /// The steps, each write at the moment when a replica of the region was first seen to apply it.
+    /// The steps, with each write pinned to its first apply record in the region.
     ///
-    /// An order of these is one of the steps as they are; that there is none proves nothing.
-    var stepsByLog: [Step] {
+    /// A linearization of these is also one of the original steps. Finding none proves nothing.
+    var stepsByLog: [RegisterStep] {
         let applied = self.file.evidence.applied
         guard self.file.evidence.hasRanks else { return self.register.steps }
-        var moments: [WriteName: UInt32] = [:]
+        var positions: [WriteName: UInt32] = [:]
         for row in self.file.applied[self.register.key] {
             let record = applied[Int(row)]
             guard record.region == self.register.region ?? record.region,
                 record.decision == .applied,
-                let write = record.write.name, moments[write] == nil
+                let write = record.write.name, positions[write] == nil
             else { continue }
-            moments[write] = record.rank
+            positions[write] = record.rank
         }
         return self.register.steps.map { step in
             var step = step
-            let moment: UInt32? =
+            let position: UInt32? =
                 switch step.source {
                 case .operation(let row):
-                    self.file.operation(row).write.flatMap { moments[$0] }
-                case .landing(let row): applied[Int(row)].rank
-                case .earlier: nil
+                    self.file.operation(row).write.flatMap { positions[$0] }
+                case .replicated(let row): applied[Int(row)].rank
+                case .preexisting: nil
                 }
-            guard step.effect != .keep, let moment, step.call <= moment, moment <= step.end else {
+            guard step.effect != .keep, let position, step.call <= position, position <= step.end else {
                 return step
             }
-            step.call = moment
-            step.end = moment
+            step.call = position
+            step.end = position
             step.isRequired = true
             return step
         }
     }
 
-    // MARK: What was observed
+    // MARK: Observed versions
 
-    /// Finds the maker of everything observed, which happened before its observer ended.
-    private mutating func resolve() throws(RegisterProblem) {
+    /// Finds the write behind each observed version, and requires it to precede the observer's end.
+    private mutating func resolveObservedWrites() throws(RegisterProblem) {
         var pending = self.register.steps.indices.filter { self.register.steps[$0].isRequired }
         while let index = pending.popLast() {
             let step = self.register.steps[index]
             guard let write = step.requirement.item else { continue }
             guard let maker = self.slot(of: write) else {
-                try self.explain(write, observedBy: step)
+                try self.explainMissingWrite(write, observedBy: step)
                 continue
             }
             guard self.register.steps[maker].source.isOpen(self.file),
@@ -247,10 +248,10 @@ struct RegisterBuilder {
         }
     }
 
-    /// Something was observed that no step made.
-    private mutating func explain(
+    /// Handles an observed version that no step wrote.
+    private mutating func explainMissingWrite(
         _ write: WriteName,
-        observedBy step: Step
+        observedBy step: RegisterStep
     ) throws(RegisterProblem) {
         let name = self.file.names.display(write)
         guard let row = self.file.writer(of: write) else {
@@ -258,17 +259,17 @@ struct RegisterBuilder {
                 let summary = "\(name) was observed but never written"
                 throw .contradiction(Counterexample(summary, [self.file.text(step)]))
             }
-            let isFirst = !self.register.steps.contains { $0.source.isEarlier }
+            let isFirst = !self.register.steps.contains { $0.source.isPreexisting }
             guard isFirst else {
                 throw .unknown("several observed values have no write in this history")
             }
             self.append(
-                Step(
+                RegisterStep(
                     call: 0,
                     end: 0,
                     requirement: .any,
                     effect: .set(write),
-                    source: .earlier(write),
+                    source: .preexisting(write),
                     isRequired: true
                 )
             )
@@ -279,7 +280,7 @@ struct RegisterBuilder {
         if Int(maker.key.number) != self.register.key {
             throw .contradiction(Counterexample("\(name) was written to another key", lines))
         }
-        if maker.isRefused {
+        if maker.isRejected {
             throw .contradiction(
                 Counterexample("\(name) was observed although the write failed", lines)
             )
@@ -290,9 +291,11 @@ struct RegisterBuilder {
         throw .foreign
     }
 
-    /// A write that may have happened and was never observed helps nobody, unless something demands
-    /// merely that an item be there or be another; a delete may always explain an absence.
-    private mutating func dropIdleOptions() {
+    /// Drops writes with unknown outcomes that were never observed and can explain nothing.
+    ///
+    /// They stay if a step requires only that an item exists or differs from a given version.
+    /// Deletes always stay, because they can explain an absence.
+    private mutating func dropUnobservedWrites() {
         let steps = self.register.steps
         guard !steps.contains(where: { $0.requirement.isExclusion }) else { return }
         let hasBlind = steps.contains { $0.isRequired && $0.requirement.isBlind }
@@ -300,7 +303,7 @@ struct RegisterBuilder {
             if step.isRequired || step.effect == .clear { return true }
             return hasBlind && (step.requirement == .any || step.requirement == .nothing)
         }
-        // A delete that may have happened may have demanded what such a write made.
+        // A delete with an unknown outcome may be conditional on such a write's version.
         var pending = steps.indices.filter { isKept[$0] && !steps[$0].isRequired }
         while let index = pending.popLast() {
             guard let write = steps[index].requirement.item, let maker = self.slot(of: write),
@@ -311,31 +314,31 @@ struct RegisterBuilder {
         }
         guard isKept.contains(false) else { return }
         let kept = zip(steps, isKept).filter(\.1).map(\.0)
-        for step in steps { self.place(step, CaseFile.none) }
+        for step in steps { self.setSlot(of: step, to: HistoryIndex.none) }
         self.register.steps = []
         for step in kept { self.append(step) }
     }
 }
 
-extension Step.Source {
-    func isOpen(_ file: CaseFile) -> Bool {
+extension RegisterStep.Source {
+    func isOpen(_ file: HistoryIndex) -> Bool {
         switch self {
         case .operation(let row): file.operation(row).outcome == .open
-        case .landing, .earlier: false
+        case .replicated, .preexisting: false
         }
     }
 
-    var isEarlier: Bool {
-        if case .earlier = self { true } else { false }
+    var isPreexisting: Bool {
+        if case .preexisting = self { true } else { false }
     }
 }
 
-extension CaseFile {
-    func text(_ step: Step) -> String {
+extension HistoryIndex {
+    func text(_ step: RegisterStep) -> String {
         switch step.source {
         case .operation(let row): return self.text(self.operation(row))
-        case .landing(let row): return "replicated: " + self.text(self.decision(row))
-        case .earlier(let write):
+        case .replicated(let row): return "replicated: " + self.text(self.decision(row))
+        case .preexisting(let write):
             return "\(self.names.display(write)) existed before the history began"
         }
     }

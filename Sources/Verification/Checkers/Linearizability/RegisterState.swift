@@ -1,11 +1,11 @@
 import History
 
-/// What a register holds while a linear order is being tried.
+/// A register's value during the search for a linearization.
 struct RegisterState: Equatable {
     let code: UInt64
 
     static let nothing = RegisterState(code: 0)
-    /// An item or none, nobody knows which: the state in the middle of a history that was cut.
+    /// An unknown value, used at the start of a truncated history.
     static let anything = RegisterState(code: .max)
 
     private init(code: UInt64) { self.code = code }
@@ -16,8 +16,8 @@ struct RegisterState: Equatable {
         self == .nothing || self == .anything ? nil : WriteName(UInt32(self.code - 1))
     }
 
-    /// The state after a step, or nil if what the step demands does not hold.
-    func after(_ step: Step) -> RegisterState? {
+    /// Returns the state after a step, or nil if the step's precondition fails.
+    func applying(_ step: RegisterStep) -> RegisterState? {
         var state = self
         switch step.requirement {
         case .any: break

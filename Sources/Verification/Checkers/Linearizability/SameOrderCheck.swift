@@ -1,14 +1,14 @@
 import History
 
-/// Judges that all regions of a strong table apply the same versions in the same order.
+/// Checks that all regions of an MRSC table apply the same versions in the same order.
 ///
-/// Lines may be missing: a process dies before it writes them, a snapshot takes their place. So
-/// whole logs are not compared. Each line says what its version replaced, and all must agree.
+/// Records may be missing after a crash or a snapshot, so entire logs are not compared. Instead,
+/// all records must agree on which version replaced which.
 struct SameOrderCheck {
-    private let file: CaseFile
+    private let file: HistoryIndex
     private let plan: CheckPlan
 
-    init(_ file: CaseFile, _ plan: CheckPlan) {
+    init(_ file: HistoryIndex, _ plan: CheckPlan) {
         self.file = file
         self.plan = plan
     }
@@ -17,29 +17,29 @@ struct SameOrderCheck {
         var result = CheckResult(.sameOrder)
         for key in 0..<self.file.keyCount
         where !self.file.applied[key].isEmpty
-            && (self.plan.takesAllForStrong || self.file.isStrong(key))
+            && (self.plan.treatsAllAsStrong || self.file.isStrong(key))
         {
             result.judged += 1
-            guard let (summary, records) = self.fault(key) else { continue }
-            result.violate("\(self.file.text(key)): \(summary)", records.map(self.file.text))
+            guard let (summary, records) = self.findViolation(key) else { continue }
+            result.recordViolation("\(self.file.text(key)): \(summary)", records.map(self.file.text))
         }
         return result
     }
 
-    private func fault(_ key: Int) -> (summary: String, records: [Applied])? {
-        var byStamp: [HistoryStamp: Applied] = [:]
-        var byReplaced: [HistoryStamp: Applied] = [:]
+    private func findViolation(_ key: Int) -> (summary: String, records: [AppliedRecord])? {
+        var byTimestamp: [HistoryTimestamp: AppliedRecord] = [:]
+        var byReplaced: [HistoryTimestamp: AppliedRecord] = [:]
         for record in self.file.applied[key].lazy.map(self.file.decision) {
             if record.decision == .older { return ("a region skipped a version", [record]) }
-            // Nothing is replaced where a tombstone was forgotten, which regions do by themselves.
+            // No version is replaced after a tombstone is purged, and regions purge independently.
             guard record.decision == .applied, let replaced = record.against else { continue }
-            if let other = byStamp.updateValue(record, forKey: record.stamp),
+            if let other = byTimestamp.updateValue(record, forKey: record.timestamp),
                 other.against != replaced
             {
                 return ("a version replaced different ones", [other, record])
             }
             if let other = byReplaced.updateValue(record, forKey: replaced),
-                other.stamp != record.stamp
+                other.timestamp != record.timestamp
             {
                 return ("different versions replaced the same one", [other, record])
             }

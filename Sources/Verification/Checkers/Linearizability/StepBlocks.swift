@@ -1,6 +1,7 @@
 import History
 
-/// Which steps must stay together: a write, its readers, the write that replaced it, and so on.
+/// Groups steps that must stay together: a write, its readers, the write that replaced it, and so
+/// on.
 struct StepBlocks {
     /// By step: the step that heads its block, or -1 where it may lie within any block.
     private let heads: [Int32]
@@ -8,21 +9,22 @@ struct StepBlocks {
     private let begins: [UInt32]
     private let isHead: [Bool]
 
-    init(_ steps: [Step]) {
+    init(_ steps: [RegisterStep]) {
         var makers: [WriteName: Int32] = [:]
         for (index, step) in steps.enumerated() {
             if let write = step.effect.written { makers[write] = Int32(index) }
         }
-        let (unknown, onTheWay): (Int32, Int32) = (-2, -3)
+        let (unknown, visiting): (Int32, Int32) = (-2, -3)
         var heads = [Int32](repeating: unknown, count: steps.count)
         var path: [Int] = []
         for start in steps.indices where heads[start] == unknown {
-            // Up to the head, or to a step whose head is known; then all on the way have it.
+            // Follow the chain to its head or to a step with a known head, then label the entire
+            // path.
             path.removeAll(keepingCapacity: true)
             var index = start
             while heads[index] == unknown {
                 path.append(index)
-                heads[index] = onTheWay
+                heads[index] = visiting
                 guard let write = steps[index].requirement.item, let maker = makers[write] else {
                     let isLoose = steps[index].effect == .keep && steps[index].requirement.isBlind
                     heads[index] = isLoose ? -1 : Int32(index)
@@ -30,7 +32,7 @@ struct StepBlocks {
                 }
                 index = Int(maker)
             }
-            let head = heads[index] == onTheWay ? Int32(index) : heads[index]
+            let head = heads[index] == visiting ? Int32(index) : heads[index]
             for index in path { heads[index] = head }
         }
         var begins = [UInt32](repeating: 0, count: steps.count)
@@ -46,7 +48,7 @@ struct StepBlocks {
     }
 
     /// The latest call in the block that this step heads; nil if it heads none.
-    func begins(head index: Int) -> UInt32? { self.isHead[index] ? self.begins[index] : nil }
+    func latestCall(head index: Int) -> UInt32? { self.isHead[index] ? self.begins[index] : nil }
 
     /// Whether a step must come before or after the whole block.
     func isOutside(_ index: Int, head: Int) -> Bool {

@@ -2,15 +2,15 @@ import History
 
 /// The keys of a history by table and partition key, to find what a query or scan might have shown.
 struct KeyDirectory {
-    private struct Place: Hashable {
+    private struct CollectionKey: Hashable {
         var table: TableName
-        /// As in the texts of keys.
+        /// The partition key, encoded as in key texts.
         var partition: [UInt8]
     }
 
     private var tables: [TableName: [KeyName]] = [:]
-    private var partitions: [Place: [KeyName]] = [:]
-    /// By key, taken apart.
+    private var partitions: [CollectionKey: [KeyName]] = [:]
+    /// The parsed text of each key.
     private var texts: [KeyText] = []
 
     init(_ names: HistoryNames) {
@@ -19,8 +19,8 @@ struct KeyDirectory {
             let table = TableName(names.tableNumber(of: key))
             self.tables[table, default: []].append(key)
             let bytes = names.bytes(of: key)
-            let place = Place(table: table, partition: Self.partition(bytes))
-            self.partitions[place, default: []].append(key)
+            let collection = CollectionKey(table: table, partition: Self.partition(bytes))
+            self.partitions[collection, default: []].append(key)
             self.texts.append(KeyText(bytes))
         }
     }
@@ -31,10 +31,10 @@ struct KeyDirectory {
 
     func text(of key: KeyName) -> KeyText { self.texts[Int(key.number)] }
 
-    /// The keys of the table that a page is of; those of a query's partition key only.
+    /// Returns the keys of the request's table, restricted to the partition key for a query.
     func keys(for request: PageRequest, _ names: HistoryNames) -> [KeyName] {
         guard let prefix = request.prefix else { return self.tables[request.table] ?? [] }
         let partition = Self.partition(names.bytes(of: prefix))
-        return self.partitions[Place(table: request.table, partition: partition)] ?? []
+        return self.partitions[CollectionKey(table: request.table, partition: partition)] ?? []
     }
 }

@@ -16,7 +16,7 @@ struct KeyText {
             .map(Self.unescaped)
     }
 
-    /// `%7C` and `%25` stand for the two signs that have a meaning here.
+    /// Decodes `%7C` and `%25`, the escapes for `|` and `%`.
     private static func unescaped(_ text: ArraySlice<UInt8>) -> [UInt8] {
         guard text.contains(UInt8(ascii: "%")) else { return Array(text) }
         var out: [UInt8] = []
@@ -39,7 +39,7 @@ struct KeyText {
     /// Negative when the first comes first, zero when they are equal.
     static func compare(_ left: [UInt8], _ right: [UInt8], _ type: KeyType) -> Int {
         switch type {
-        // Hexadecimal digits are in the order of what they stand for.
+        // Hexadecimal text sorts like the bytes that it encodes.
         case .string, .binary: self.compare(left[...], right[...])
         case .number: self.compareNumbers(left, right)
         }
@@ -73,7 +73,7 @@ struct KeyText {
     }
 }
 
-/// What a query or scan wants, ready to be compared with the keys of rows.
+/// The key condition of a query or scan, parsed for comparison with row keys.
 struct RowBounds {
     let types: [KeyType]
     let prefix: [[UInt8]]
@@ -92,13 +92,13 @@ struct RowBounds {
         self.to = value(request.range?.to)
     }
 
-    /// Whether a row with this key is asked for; nil when the key does not tell.
+    /// Whether a row with this key matches, or nil if the key is not enough to decide.
     func contains(_ key: KeyText) -> Bool? {
         guard key.values.count == self.types.count, self.prefix.count <= key.values.count else {
             return nil
         }
-        for (place, value) in self.prefix.enumerated()
-        where KeyText.compare(value, key.values[place], self.types[place]) != 0 { return false }
+        for (index, value) in self.prefix.enumerated()
+        where KeyText.compare(value, key.values[index], self.types[index]) != 0 { return false }
         guard let range = self.range else { return true }
         guard self.prefix.count < key.values.count else { return nil }
         let value = key.values[self.prefix.count]
@@ -114,10 +114,10 @@ struct RowBounds {
         }
     }
 
-    /// The order of two rows of a query: of one partition key, by the other attributes.
+    /// Compares two rows of one partition key by their remaining key attributes.
     func compare(_ left: KeyText, _ right: KeyText) -> Int {
-        for place in self.types.indices.dropFirst(self.prefix.count) {
-            let order = KeyText.compare(left.values[place], right.values[place], self.types[place])
+        for index in self.types.indices.dropFirst(self.prefix.count) {
+            let order = KeyText.compare(left.values[index], right.values[index], self.types[index])
             if order != 0 { return order }
         }
         return 0

@@ -1,32 +1,32 @@
 import History
 
-/// Pages of queries and scans as they were asked for and answered.
+/// The requests and responses of Query and Scan pages.
 struct PageLog {
-    /// One page; its rows stand in ``PageLog/rows``.
+    /// One page, whose rows are stored in ``PageLog/rows``.
     struct Page {
         var request: PageRequest
         /// Positions in the order of events.
-        var asked: UInt32
-        var answered: UInt32 = .max
-        var answeredAt: HistoryTime = .max
+        var requested: UInt32
+        var responded: UInt32 = .max
+        var respondedAt: HistoryTime = .max
         var rows: Range<Int> = 0..<0
         /// Where the next page begins.
         var last: TextName?
-        /// It arrived; else nothing is known of it.
-        var isThere = false
+        /// Whether the response arrived.
+        var isReceived = false
     }
 
     var pages: [Page] = []
     private(set) var rows: [PageRow] = []
-    /// When nothing was under way, with positions in the order of events.
+    /// The times at which nothing was in flight, with their positions in event order.
     var settled: [(time: HistoryTime, rank: UInt32)] = []
     private var open: [UInt64: Int] = [:]
 
-    mutating func ask(_ request: PageRequest, at rank: UInt32) throws(EvidenceError) {
+    mutating func addRequest(_ request: PageRequest, at rank: UInt32) throws(EvidenceError) {
         guard self.open.updateValue(self.pages.count, forKey: request.id) == nil else {
             throw EvidenceError(message: "operation \(request.id) is invoked twice")
         }
-        self.pages.append(Page(request: request, asked: rank))
+        self.pages.append(Page(request: request, requested: rank))
     }
 
     mutating func add(_ row: PageRow) throws(EvidenceError) {
@@ -42,22 +42,22 @@ struct PageLog {
         self.pages[page].rows = self.pages[page].rows.lowerBound..<next + 1
     }
 
-    mutating func end(_ end: PageEnd, at rank: UInt32) throws(EvidenceError) {
+    mutating func completePage(_ end: PageEnd, at rank: UInt32) throws(EvidenceError) {
         guard let page = self.open.removeValue(forKey: end.id) else {
             throw EvidenceError(message: "operation \(end.id) completes but is not in flight")
         }
-        self.pages[page].answered = rank
-        self.pages[page].answeredAt = end.time
+        self.pages[page].responded = rank
+        self.pages[page].respondedAt = end.time
         self.pages[page].last = end.last
-        self.pages[page].isThere = true
+        self.pages[page].isReceived = true
     }
 
-    /// A request ended without a page.
+    /// Closes a request that ended without a page.
     ///
-    /// - Returns: false when it was no request for one.
-    mutating func lost(_ id: UInt64) -> Bool { self.open.removeValue(forKey: id) != nil }
+    /// - Returns: False if the id is not an open page request.
+    mutating func abandonRequest(_ id: UInt64) -> Bool { self.open.removeValue(forKey: id) != nil }
 
-    func rows(of walk: Walk) -> [PageRow] { walk.pages.flatMap { self.rows[self.pages[$0].rows] } }
+    func rows(of walk: PaginatedRead) -> [PageRow] { walk.pages.flatMap { self.rows[self.pages[$0].rows] } }
 
     /// Gives the table of a page, and the keys of its rows, other names.
     mutating func rename(_ page: Int, table: TableName, _ name: (KeyName) -> KeyName) {
@@ -66,7 +66,7 @@ struct PageLog {
     }
 
     /// Gives the writes that rows show other names.
-    mutating func renameWrites(_ name: (Observed, KeyName) -> Observed) {
+    mutating func renameWrites(_ name: (ObservedValue, KeyName) -> ObservedValue) {
         for (index, row) in self.rows.enumerated() {
             self.rows[index].write = name(row.write, row.key)
         }

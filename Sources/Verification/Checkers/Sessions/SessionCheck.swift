@@ -1,14 +1,15 @@
 import History
 
-/// The four session guarantees, per client and key, by stamps (Terry, Demers, Petersen, Spreitzer,
-/// Theimer & Welch, *Session Guarantees for Weakly Consistent Replicated Data*, PDIS 1994).
+/// Checks the four session guarantees per client and key, using timestamps.
 ///
-/// A session is judged where DynamoDB promises it: strongly consistent reads, and writes, in the
-/// region of what came before. What fails elsewhere is counted; in a strict plan it is wrong, too.
-/// A read that shows not the client's own last value but one with a greater stamp is a value that
-/// was overwritten: counted apart, never wrong.
+/// See Terry, Demers, Petersen, Spreitzer, Theimer & Welch, *Session Guarantees for Weakly
+/// Consistent Replicated Data*, PDIS 1994.
+///
+/// DynamoDB guarantees them only for writes and strongly consistent reads within one region. Other
+/// anomalies are counted, and fail only in a strict plan. A read that returns a newer version than
+/// the client's last write is counted separately and never fails.
 struct SessionCheck {
-    private let file: CaseFile
+    private let file: HistoryIndex
     private let isStrict: Bool
     private var results: [CheckResult]
     /// By guarantee: violations where nothing was promised.
@@ -24,7 +25,7 @@ struct SessionCheck {
             .readYourWrites, .monotonicReads, .monotonicWrites, .writesFollowReads,
         ]
 
-        var complaint: String {
+        var violationText: String {
             switch self {
             case .readYourWrites: "a read is older than the client's own write"
             case .monotonicReads: "a read is older than the client's earlier read"
@@ -34,27 +35,27 @@ struct SessionCheck {
         }
     }
 
-    /// The greatest stamp so far, and the operation that had it.
+    /// The highest timestamp so far, and its operation.
     private struct Bound {
-        var stamp: HistoryStamp
+        var timestamp: HistoryTimestamp
         var row: UInt32
     }
 
-    /// What a client did to a key, in one region or in all.
-    private struct Past {
+    /// A client's newest read and write of a key, in one region or in all.
+    private struct SessionState {
         var written: Bound?
         var read: Bound?
         /// The client's last acknowledged write.
         var last: UInt32?
     }
 
-    private struct Place: Hashable {
+    private struct RegionalKey: Hashable {
         var key: KeyName
         /// 256 for all regions.
         var region: UInt16
     }
 
-    init(_ file: CaseFile, _ plan: CheckPlan) {
+    init(_ file: HistoryIndex, _ plan: CheckPlan) {
         self.file = file
         self.isStrict = plan.isStrict
         self.results = Guarantee.checks.map { CheckResult($0) }
@@ -71,124 +72,123 @@ struct SessionCheck {
             numbers[operation.client] = number
             clients.append(number)
         }
-        let byClient = Grouping(rows: operations.count, groups: numbers.count) { clients[$0] }
-        for client in 0..<numbers.count { self.follow(byClient[client]) }
+        let byClient = GroupedRows(rows: operations.count, groups: numbers.count) { clients[$0] }
+        for client in 0..<numbers.count { self.checkSession(byClient[client]) }
         for guarantee in Guarantee.allCases {
-            self.results[guarantee.rawValue].figures = [
-                Figure("where nothing is promised", self.unpromised[guarantee.rawValue])
+            self.results[guarantee.rawValue].metrics = [
+                CheckMetric("where nothing is promised", self.unpromised[guarantee.rawValue])
             ]
         }
-        self.results[Guarantee.readYourWrites.rawValue].figures += [
-            Figure("own value overwritten by others", self.overwritten),
-            Figure("reads of unknown versions", self.undecided),
+        self.results[Guarantee.readYourWrites.rawValue].metrics += [
+            CheckMetric("own value overwritten by others", self.overwritten),
+            CheckMetric("reads of unknown versions", self.undecided),
         ]
         return self.results
     }
 
-    /// One client's operations, by the order of their beginnings and ends.
-    private mutating func follow(_ rows: ArraySlice<UInt32>) {
+    /// Checks one client's operations in the order of their invocations and completions.
+    private mutating func checkSession(_ rows: ArraySlice<UInt32>) {
         let operations = self.file.evidence.operations
-        var moments: [(rank: UInt32, row: UInt32)] = []
+        var events: [(rank: UInt32, row: UInt32)] = []
         for row in rows {
             let operation = operations[Int(row)]
             guard operation.returned != .max, operation.outcome != .failed else { continue }
-            moments.append((operation.invoked, row))
-            moments.append((operation.returned, row))
+            events.append((operation.invoked, row))
+            events.append((operation.returned, row))
         }
-        moments.sort { $0.rank < $1.rank }
-        var pasts: [Place: Past] = [:]
-        // What the client knew when it began an operation that has not ended.
-        var before: [UInt32: (here: Past, anywhere: Past)] = [:]
-        for moment in moments {
-            let operation = operations[Int(moment.row)]
-            let here = Place(key: operation.key, region: UInt16(operation.region))
-            let anywhere = Place(key: operation.key, region: 256)
-            if moment.rank == operation.invoked {
-                before[moment.row] = (pasts[here] ?? Past(), pasts[anywhere] ?? Past())
-            } else if let known = before.removeValue(forKey: moment.row) {
-                self.judge(moment.row, operation, known.here, known.anywhere)
-                self.learn(moment.row, operation, &pasts[here, default: Past()])
-                self.learn(moment.row, operation, &pasts[anywhere, default: Past()])
+        events.sort { $0.rank < $1.rank }
+        var states: [RegionalKey: SessionState] = [:]
+        // The session state at the invocation of each operation in flight.
+        var before: [UInt32: (here: SessionState, anywhere: SessionState)] = [:]
+        for event in events {
+            let operation = operations[Int(event.row)]
+            let here = RegionalKey(key: operation.key, region: UInt16(operation.region))
+            let anywhere = RegionalKey(key: operation.key, region: 256)
+            if event.rank == operation.invoked {
+                before[event.row] = (states[here] ?? SessionState(), states[anywhere] ?? SessionState())
+            } else if let known = before.removeValue(forKey: event.row) {
+                self.checkOperation(row: event.row, operation, local: known.here, global: known.anywhere)
+                self.record(row: event.row, operation: operation, in: &states[here, default: SessionState()])
+                self.record(row: event.row, operation: operation, in: &states[anywhere, default: SessionState()])
             }
         }
     }
 
-    /// The stamp of what an operation saw.
-    private func seenStamp(_ operation: Operation) -> HistoryStamp? {
-        if operation.kind == .get, let stamp = operation.stamp { return stamp }
-        return operation.seen.name.flatMap { self.file.stamp(of: $0) }
+    private func observedTimestamp(_ operation: Operation) -> HistoryTimestamp? {
+        if operation.kind == .get, let timestamp = operation.timestamp { return timestamp }
+        return operation.seen.name.flatMap { self.file.timestamp(of: $0) }
     }
 
-    private func learn(_ row: UInt32, _ operation: Operation, _ past: inout Past) {
-        if let stamp = self.seenStamp(operation), past.read.map({ $0.stamp < stamp }) ?? true {
-            past.read = Bound(stamp: stamp, row: row)
+    private func record(row: UInt32, operation: Operation, in past: inout SessionState) {
+        if let timestamp = self.observedTimestamp(operation), past.read.map({ $0.timestamp < timestamp }) ?? true {
+            past.read = Bound(timestamp: timestamp, row: row)
         }
         guard operation.kind.isWrite, operation.outcome == .ok else { return }
         past.last = row
-        guard let stamp = self.file.stamp(of: operation) else { return }
-        if past.written.map({ $0.stamp < stamp }) ?? true {
-            past.written = Bound(stamp: stamp, row: row)
+        guard let timestamp = self.file.timestamp(of: operation) else { return }
+        if past.written.map({ $0.timestamp < timestamp }) ?? true {
+            past.written = Bound(timestamp: timestamp, row: row)
         }
     }
 
     // MARK: Judging
 
-    private mutating func judge(
-        _ row: UInt32,
+    private mutating func checkOperation(
+        row: UInt32,
         _ operation: Operation,
-        _ here: Past,
-        _ anywhere: Past
+        local here: SessionState,
+        global anywhere: SessionState
     ) {
         if operation.kind == .get || operation.outcome == .conditionFailed {
             guard operation.seen != .unknown else { return }
             let isStrong = operation.kind != .get || operation.isConsistent
-            self.judgeRead(.readYourWrites, row, here.written, anywhere.written, isStrong)
-            self.judgeRead(.monotonicReads, row, here.read, anywhere.read, isStrong)
-            self.compareValue(operation, anywhere)
-        } else if operation.outcome == .ok, let stamp = self.file.stamp(of: operation) {
+            self.checkRead(.readYourWrites, row: row, local: here.written, global: anywhere.written, isStrong: isStrong)
+            self.checkRead(.monotonicReads, row: row, local: here.read, global: anywhere.read, isStrong: isStrong)
+            self.countOverwrite(operation, anywhere)
+        } else if operation.outcome == .ok, let timestamp = self.file.timestamp(of: operation) {
             let pairs: [(Guarantee, Bound?, Bound?)] = [
                 (.monotonicWrites, here.written, anywhere.written),
                 (.writesFollowReads, here.read, anywhere.read),
             ]
             for (guarantee, here, anywhere) in pairs {
                 self.results[guarantee.rawValue].judged += 1
-                if let here, stamp <= here.stamp {
-                    self.violate(guarantee, row, here)
-                } else if let anywhere, stamp <= anywhere.stamp {
-                    self.excuse(guarantee, row, anywhere)
+                if let here, timestamp <= here.timestamp {
+                    self.recordViolation(guarantee, row: row, bound: here)
+                } else if let anywhere, timestamp <= anywhere.timestamp {
+                    self.recordPermittedAnomaly(guarantee, row: row, bound: anywhere)
                 }
             }
         }
     }
 
-    private mutating func judgeRead(
+    private mutating func checkRead(
         _ guarantee: Guarantee,
-        _ row: UInt32,
-        _ here: Bound?,
-        _ anywhere: Bound?,
-        _ isStrong: Bool
+        row: UInt32,
+        local here: Bound?,
+        global anywhere: Bound?,
+        isStrong: Bool
     ) {
         self.results[guarantee.rawValue].judged += 1
-        if isStrong, let here, self.isBehind(row, here) {
-            self.violate(guarantee, row, here)
-        } else if let anywhere, self.isBehind(row, anywhere) {
-            self.excuse(guarantee, row, anywhere)
+        if isStrong, let here, self.isOlder(row, than: here) {
+            self.recordViolation(guarantee, row: row, bound: here)
+        } else if let anywhere, self.isOlder(row, than: anywhere) {
+            self.recordPermittedAnomaly(guarantee, row: row, bound: anywhere)
         }
     }
 
-    /// Whether a read shows less than a bound.
-    private mutating func isBehind(_ row: UInt32, _ bound: Bound) -> Bool {
+    /// Whether a read returned a version older than the bound.
+    private mutating func isOlder(_ row: UInt32, than bound: Bound) -> Bool {
         let operation = self.file.operation(row)
-        if let stamp = self.seenStamp(operation) { return stamp < bound.stamp }
+        if let timestamp = self.observedTimestamp(operation) { return timestamp < bound.timestamp }
         guard operation.seen == .nothing else {
             self.undecided += 1
             return false
         }
         // An absence is explained by any delete that may come after the bound.
-        return !self.deletes.mayExplain(operation, after: bound.stamp)
+        return !self.deletes.mayExplain(operation, after: bound.timestamp)
     }
 
-    private mutating func compareValue(_ operation: Operation, _ past: Past) {
+    private mutating func countOverwrite(_ operation: Operation, _ past: SessionState) {
         guard let last = past.last else { return }
         let own = self.file.operation(last)
         let isOwn: Bool =
@@ -197,28 +197,28 @@ struct SessionCheck {
             case .nothing: own.kind == .delete
             case .unknown: true
             }
-        guard !isOwn, let seen = self.seenStamp(operation), let mine = self.file.stamp(of: own)
+        guard !isOwn, let seen = self.observedTimestamp(operation), let mine = self.file.timestamp(of: own)
         else { return }
         if seen > mine { self.overwritten += 1 }
     }
 
-    private mutating func excuse(_ guarantee: Guarantee, _ row: UInt32, _ bound: Bound) {
+    private mutating func recordPermittedAnomaly(_ guarantee: Guarantee, row: UInt32, bound: Bound) {
         if self.isStrict {
-            self.violate(guarantee, row, bound)
+            self.recordViolation(guarantee, row: row, bound: bound)
         } else {
             self.unpromised[guarantee.rawValue] += 1
         }
     }
 
-    private mutating func violate(_ guarantee: Guarantee, _ row: UInt32, _ bound: Bound) {
+    private mutating func recordViolation(_ guarantee: Guarantee, row: UInt32, bound: Bound) {
         let file = self.file
         let operation = file.operation(row)
-        let seen = self.seenStamp(operation) ?? operation.stamp
+        let seen = self.observedTimestamp(operation) ?? operation.timestamp
         let former = file.text(file.operation(bound.row))
-        self.results[guarantee.rawValue].violate(
-            "\(file.names.display(operation.key)): \(guarantee.complaint)",
+        self.results[guarantee.rawValue].recordViolation(
+            "\(file.names.display(operation.key)): \(guarantee.violationText)",
             [
-                "\(former) — timestamp \(file.text(bound.stamp))",
+                "\(former) — timestamp \(file.text(bound.timestamp))",
                 "\(file.text(operation)) — timestamp \(file.text(seen))",
             ]
         )

@@ -1,13 +1,14 @@
 import History
 
-/// Measures how far reads lag behind: in time, and in versions.
+/// Measures the staleness of reads, in time and in versions.
 ///
-/// A read is stale by the time since the first acknowledgement, before the read began, of a write
-/// that is newer than what it returned; and by the number of such writes. (Golab, Li & Shah,
-/// *Analyzing Consistency Properties for Fun and Profit*, PODC 2011; with stamps it is a sweep.)
-/// Writes of all regions count, so between regions this is the replication lag that readers see.
+/// A read misses the writes that were acknowledged before it began and are newer than its result.
+/// Its staleness is their number, and the time since the first was acknowledged (Golab, Li & Shah,
+/// *Analyzing Consistency Properties for Fun and Profit*, PODC 2011; timestamps reduce it to one
+/// sweep). Writes of all regions count, so across regions this is the replication lag that readers
+/// see.
 struct StalenessCheck {
-    private let file: CaseFile
+    private let file: HistoryIndex
     private let limit: UInt64?
     private let deletes: DeleteIndex
     private var result = CheckResult(.staleness)
@@ -27,7 +28,7 @@ struct StalenessCheck {
             if versions > 0 { self.stale += 1 }
         }
 
-        func figures(_ name: String) -> [Figure] {
+        func metrics(_ name: String) -> [CheckMetric] {
             guard !self.spans.isEmpty else { return [] }
             let spans = self.spans.sorted()
             let versions = self.versions.sorted()
@@ -35,80 +36,80 @@ struct StalenessCheck {
                 sorted[min(sorted.count - 1, (sorted.count * share + 99) / 100 - 1)]
             }
             let shares = [("p50", 50), ("p90", 90), ("p99", 99), ("max", 100)]
-            return [Figure("\(name) reads", spans.count), Figure("\(name) stale", self.stale)]
-                + shares.map { Figure("\(name) \($0)", nanoseconds: at(spans, $1)) }
-                + shares.map { Figure("\(name) versions \($0)", Int(at(versions, $1))) }
+            return [CheckMetric("\(name) reads", spans.count), CheckMetric("\(name) stale", self.stale)]
+                + shares.map { CheckMetric("\(name) \($0)", nanoseconds: at(spans, $1)) }
+                + shares.map { CheckMetric("\(name) versions \($0)", Int(at(versions, $1))) }
         }
     }
 
-    init(_ file: CaseFile, _ plan: CheckPlan) {
+    init(_ file: HistoryIndex, _ plan: CheckPlan) {
         self.file = file
         self.limit = plan.stalenessMax
         self.deletes = DeleteIndex(file)
     }
 
     mutating func run() -> CheckResult {
-        for key in 0..<self.file.keyCount { self.sweep(key) }
+        for key in 0..<self.file.keyCount { self.measureKey(key) }
         self.result.judged = self.strong.spans.count + self.eventual.spans.count
-        self.result.figures = self.strong.figures("strong") + self.eventual.figures("eventual")
+        self.result.metrics = self.strong.metrics("strong") + self.eventual.metrics("eventual")
         if self.skipped > 0 {
-            self.result.figures.append(Figure("reads of unknown versions", self.skipped))
+            self.result.metrics.append(CheckMetric("reads of unknown versions", self.skipped))
         }
         return self.result
     }
 
-    /// Acknowledgements and the beginnings of reads, in order.
-    private mutating func sweep(_ key: Int) {
+    /// Sweeps over a key's write acknowledgements and read invocations in order.
+    private mutating func measureKey(_ key: Int) {
         let operations = self.file.evidence.operations
-        var moments: [(rank: UInt32, row: UInt32, isRead: Bool)] = []
-        var stamps: [HistoryStamp] = []
+        var events: [(rank: UInt32, row: UInt32, isRead: Bool)] = []
+        var timestamps: [HistoryTimestamp] = []
         for row in self.file.operations[key] {
             let operation = operations[Int(row)]
             guard operation.outcome == .ok else { continue }
             if operation.kind == .get {
-                moments.append((operation.invoked, row, true))
-            } else if let stamp = self.file.stamp(of: operation) {
-                moments.append((operation.returned, row, false))
-                stamps.append(stamp)
+                events.append((operation.invoked, row, true))
+            } else if let timestamp = self.file.timestamp(of: operation) {
+                events.append((operation.returned, row, false))
+                timestamps.append(timestamp)
             }
         }
-        guard moments.contains(where: \.isRead) else { return }
-        moments.sort { $0.rank < $1.rank }
-        stamps.sort()
-        var newer = NewerWrites(count: stamps.count)
-        for moment in moments {
-            let operation = operations[Int(moment.row)]
-            if moment.isRead {
-                self.measure(moment.row, operation, stamps, newer)
-            } else if let stamp = self.file.stamp(of: operation) {
-                newer.add(moment.row, at: stamps.end { $0 < stamp })
+        guard events.contains(where: \.isRead) else { return }
+        events.sort { $0.rank < $1.rank }
+        timestamps.sort()
+        var newer = NewerWrites(count: timestamps.count)
+        for event in events {
+            let operation = operations[Int(event.row)]
+            if event.isRead {
+                self.measureRead(row: event.row, operation, timestamps: timestamps, newer: newer)
+            } else if let timestamp = self.file.timestamp(of: operation) {
+                newer.add(event.row, at: timestamps.partitionPoint { $0 < timestamp })
             }
         }
     }
 
-    private mutating func measure(
-        _ row: UInt32,
+    private mutating func measureRead(
+        row: UInt32,
         _ read: Operation,
-        _ stamps: [HistoryStamp],
-        _ newer: NewerWrites
+        timestamps: [HistoryTimestamp],
+        newer: NewerWrites
     ) {
-        var position = stamps.count
-        if let stamp = read.stamp ?? read.seen.name.flatMap({ self.file.stamp(of: $0) }) {
-            position = stamps.end { $0 <= stamp }
+        var position = timestamps.count
+        if let timestamp = read.timestamp ?? read.seen.name.flatMap({ self.file.timestamp(of: $0) }) {
+            position = timestamps.partitionPoint { $0 <= timestamp }
         } else if read.seen == .nothing {
-            if let freshest = self.deletes.freshest(read) {
-                position = stamps.end { $0 <= freshest }
+            if let freshest = self.deletes.newestDeleteTimestamp(before: read) {
+                position = timestamps.partitionPoint { $0 <= freshest }
             }
         } else {
             self.skipped += 1
             return
         }
-        let (count, first) = newer.from(position)
+        let (count, first) = newer.writes(from: position)
         var span: UInt64 = 0
         if count > 0 {
             let acknowledged = self.file.operation(first).returnedAt
             span = max(1, read.invokedAt - min(read.invokedAt, acknowledged))
-            self.holdToLimit(row, span, first)
+            self.checkLimit(row: row, staleness: span, write: first)
         }
         if read.isConsistent {
             self.strong.add(span, count)
@@ -118,7 +119,7 @@ struct StalenessCheck {
     }
 
     /// The stalest read is the counterexample.
-    private mutating func holdToLimit(_ row: UInt32, _ span: UInt64, _ write: UInt32) {
+    private mutating func checkLimit(row: UInt32, staleness span: UInt64, write: UInt32) {
         guard let limit = self.limit, span > limit else { return }
         self.result.violations += 1
         guard span > self.longest else { return }
@@ -134,9 +135,9 @@ struct StalenessCheck {
     }
 }
 
-/// Acknowledged writes by the order of their stamps: how many are newer, and which was first.
+/// Counts the acknowledged writes newer than a timestamp, and finds the first acknowledged.
 ///
-/// Two Fenwick trees over positions from the end, so that a suffix is a prefix.
+/// Uses two Fenwick trees indexed from the end, so that a suffix becomes a prefix.
 private struct NewerWrites {
     private var counts: [Int32]
     /// Rows in the order in which they were added: the least is the first acknowledged.
@@ -159,8 +160,8 @@ private struct NewerWrites {
         }
     }
 
-    /// Of the writes at this position and above.
-    func from(_ position: Int) -> (count: Int, first: UInt32) {
+    /// Returns the number of writes at or above this position, and the first acknowledged.
+    func writes(from position: Int) -> (count: Int, first: UInt32) {
         var count = 0
         var first = UInt32.max
         var index = self.counts.count - 1 - position

@@ -1,19 +1,19 @@
-/// What a circle of acts is called, by the ties that make it.
+/// The isolation anomaly that a dependency cycle represents.
 ///
-/// The names with letters are those of Adya (*Weak Consistency*, MIT 1999), as Elle uses them
-/// (Kingsbury & Alvaro, VLDB 2020).
+/// The lettered names are Adya's (*Weak Consistency*, MIT 1999), as Elle uses them (Kingsbury &
+/// Alvaro, VLDB 2020).
 enum Anomaly {
     case lostUpdate, fracturedRead, writeCycle, circularFlow, readSkew, writeSkew, notStrict
 
-    init(_ ties: [TieList.Edge]) {
-        let replaced = ties.count { $0.tie == .replaced }
-        let isPair = ties.count == 2
-        let isOneItem = isPair && ties[0].key == ties[1].key
-        if ties.contains(where: { $0.tie == .over }) {
+    init(_ edges: [DependencyList.Edge]) {
+        let replaced = edges.count { $0.kind == .readWrite }
+        let isPair = edges.count == 2
+        let isOneItem = isPair && edges[0].key == edges[1].key
+        if edges.contains(where: { $0.kind == .realTime }) {
             self = .notStrict
         } else if replaced == 0 {
-            self = ties.contains { $0.tie == .saw } ? .circularFlow : .writeCycle
-        } else if isOneItem, !ties.contains(where: { $0.tie == .saw }) {
+            self = edges.contains { $0.kind == .writeRead } ? .circularFlow : .writeCycle
+        } else if isOneItem, !edges.contains(where: { $0.kind == .writeRead }) {
             self = .lostUpdate
         } else if isPair, replaced == 1 {
             self = .fracturedRead

@@ -1,138 +1,138 @@
 import History
 
-/// Judges whether the transactions and single writes of each region fit one order that real time
-/// allows, in which each sees all that came before it and nothing else (strict serializability).
+/// Checks that each region's transactions and single writes are strictly serializable.
 ///
-/// Versions have unique names and known places, so what must come before what is a graph, and there
-/// is an order if it has no circle (Kingsbury & Alvaro, *Elle: Inferring Isolation Anomalies from
-/// Experimental Observations*, VLDB 2020). The shortest circle is the counterexample. Where answers
-/// say too little for that, an order that is found proves the history good, and else it is unknown.
+/// Versions have unique names and known positions, so dependencies form a graph, and a serial order
+/// exists if it is acyclic (Kingsbury & Alvaro, *Elle: Inferring Isolation Anomalies from
+/// Experimental Observations*, VLDB 2020). The shortest cycle is the counterexample. If responses
+/// carry too little information, the history passes when a search finds an order, and is
+/// inconclusive otherwise.
 struct TransactionCheck {
-    private let file: CaseFile
+    private let file: HistoryIndex
     private let stepsMax: Int
     private var result = CheckResult(.transactions)
-    private var lives: Lives
+    private var incarnations: RegionIncarnations
     private var writes = 0
     private var steps = 0
-    private var doubt: String?
+    private var inconclusiveReason: String?
 
-    /// Counterexamples are costly to make short; others are only counted.
-    private static let toldMax = 50
+    /// The number of cycles to minimize, which is costly; the rest are only counted.
+    private static let reportedMax = 50
 
-    init(_ file: CaseFile, _ plan: CheckPlan) {
+    init(_ file: HistoryIndex, _ plan: CheckPlan) {
         self.file = file
         self.stepsMax = plan.stepsMax
-        self.lives = Lives(file)
+        self.incarnations = RegionIncarnations(file)
     }
 
     mutating func run() -> CheckResult {
         // Histories without transactions pay nothing.
         guard !self.file.evidence.transactions.isEmpty else { return self.result }
-        let fates = Fates(self.file)
-        self.findTorn(fates)
+        let outcomes = TransactionOutcomes(self.file)
+        self.findPartialTransactions(outcomes)
         self.findDirtyReads()
         var isConcerned = [Bool](repeating: false, count: 256)
-        for operation in self.file.evidence.operations where operation.isPart {
+        for operation in self.file.evidence.operations where operation.isInTransaction {
             isConcerned[Int(operation.region)] = true
         }
         for region in isConcerned.indices where isConcerned[region] {
-            self.judge(RegionRank(region), fates)
+            self.checkRegion(RegionRank(region), outcomes: outcomes)
         }
-        self.result.figures = [
-            Figure("cancelled", fates.fates.count { $0 == .cancelled }),
-            Figure("single writes", self.writes), Figure("steps", self.steps),
+        self.result.metrics = [
+            CheckMetric("cancelled", outcomes.statuses.count { $0 == .cancelled }),
+            CheckMetric("single writes", self.writes), CheckMetric("steps", self.steps),
         ]
-        if let doubt, self.result.verdict.isValid { self.result.verdict = .unknown(doubt) }
+        if let inconclusiveReason, self.result.verdict.isValid { self.result.verdict = .unknown(inconclusiveReason) }
         return self.result
     }
 
     // MARK: All or nothing
 
-    /// Transactions of which one part succeeded and another was refused.
-    private mutating func findTorn(_ fates: Fates) {
-        guard !fates.torn.isEmpty else { return }
+    /// Reports transactions in which one operation succeeded and another was rejected.
+    private mutating func findPartialTransactions(_ outcomes: TransactionOutcomes) {
+        guard !outcomes.torn.isEmpty else { return }
         var parts: [Int: [String]] = [:]
-        for number in fates.torn { parts[number] = [] }
-        for operation in self.file.evidence.operations where operation.isPart {
-            parts[Int(operation.transaction)]?.append(self.file.line(operation))
+        for number in outcomes.torn { parts[number] = [] }
+        for operation in self.file.evidence.operations where operation.isInTransaction {
+            parts[Int(operation.transaction)]?.append(self.file.textWithKey(operation))
         }
-        for number in fates.torn {
+        for number in outcomes.torn {
             let text = "partial transaction: one part succeeded and another was rejected"
-            self.result.violate(text, parts[number] ?? [])
+            self.result.recordViolation(text, parts[number] ?? [])
         }
     }
 
-    /// What was refused may not be seen, by whomever.
+    /// Reports rejected writes that a client or a replica observed.
     private mutating func findDirtyReads() {
         let file = self.file
         for reader in file.evidence.operations {
-            guard let maker = self.refusedMaker(of: reader.seen) else { continue }
-            self.violateDirty(reader.seen, maker, file.line(reader))
+            guard let maker = self.rejectedWriter(of: reader.seen) else { continue }
+            self.reportDirtyRead(of: reader.seen, writer: maker, witness: file.textWithKey(reader))
         }
         for record in file.evidence.applied where record.decision == .applied {
-            guard let maker = self.refusedMaker(of: record.write), maker.isPart else { continue }
-            self.violateDirty(record.write, maker, file.text(record))
+            guard let maker = self.rejectedWriter(of: record.write), maker.isInTransaction else { continue }
+            self.reportDirtyRead(of: record.write, writer: maker, witness: file.text(record))
         }
     }
 
-    private func refusedMaker(of seen: Observed) -> Operation? {
+    private func rejectedWriter(of seen: ObservedValue) -> Operation? {
         guard let write = seen.name, let row = self.file.writer(of: write),
             !self.file.isShared(write)
         else { return nil }
         let maker = self.file.operation(row)
-        return maker.isRefused ? maker : nil
+        return maker.isRejected ? maker : nil
     }
 
-    private mutating func violateDirty(_ seen: Observed, _ maker: Operation, _ witness: String) {
-        let what = maker.isPart ? "its transaction was cancelled" : "it had failed"
-        self.result.violate(
+    private mutating func reportDirtyRead(of seen: ObservedValue, writer maker: Operation, witness: String) {
+        let what = maker.isInTransaction ? "its transaction was cancelled" : "it had failed"
+        self.result.recordViolation(
             "dirty read: \(self.file.text(seen)) was seen although \(what)",
-            [self.file.line(maker), witness]
+            [self.file.textWithKey(maker), witness]
         )
     }
 
     // MARK: One order
 
-    private mutating func judge(_ region: RegionRank, _ fates: Fates) {
-        var builder = TieBuilder(self.file, fates, in: region)
-        self.result.judged += builder.acts.all.count { self.isTransaction($0) }
-        self.writes += builder.acts.all.count { !self.isTransaction($0) }
-        for key in 0..<self.file.keyCount where fates.isTouched[key] {
-            self.add(key, region, to: &builder)
+    private mutating func checkRegion(_ region: RegionRank, outcomes: TransactionOutcomes) {
+        var builder = DependencyBuilder(self.file, outcomes, in: region)
+        self.result.judged += builder.transactions.all.count { self.isTransaction($0) }
+        self.writes += builder.transactions.all.count { !self.isTransaction($0) }
+        for key in 0..<self.file.keyCount where outcomes.isTouched[key] {
+            self.addItem(key, in: region, to: &builder)
         }
-        let graph = ActGraph(builder.acts.all, builder.ties)
-        var search = CircleSearch(graph)
+        let graph = SerializationGraph(builder.transactions.all, builder.dependencies)
+        var search = CycleSearch(graph)
         let components = search.components()
-        for component in components.sorted(by: { $0.count < $1.count }).prefix(Self.toldMax) {
-            let circle = search.circle(in: component, stepsMax: self.stepsMax)
-            self.tell(circle, graph, builder.acts, region)
+        for component in components.sorted(by: { $0.count < $1.count }).prefix(Self.reportedMax) {
+            let cycle = search.cycle(in: component, stepsMax: self.stepsMax)
+            self.reportCycle(cycle, graph: graph, transactions: builder.transactions, region: region)
         }
-        self.result.violations += max(0, components.count - Self.toldMax)
+        self.result.violations += max(0, components.count - Self.reportedMax)
         self.steps += builder.steps + search.steps
         guard components.isEmpty else { return }
-        self.doubt = self.doubt ?? builder.doubt
-        guard !builder.touches.isEmpty else { return }
-        var rehearsal = Rehearsal(
+        self.inconclusiveReason = self.inconclusiveReason ?? builder.inconclusiveReason
+        guard !builder.accesses.isEmpty else { return }
+        var orderSearch = SerialOrderSearch(
             graph,
             builder,
             mayHoldItems: self.file.evidence.allowsEarlierItems,
             stepsMax: self.stepsMax
         )
-        if let item = rehearsal.run() {
+        if let item = orderSearch.run() {
             let key = self.file.text(builder.openItems[item])
-            let place = "\(key) in \(self.file.names.display(region: region))"
-            self.doubt =
-                self.doubt ?? "\(place): the history allows too many version orders to check"
+            let location = "\(key) in \(self.file.names.display(region: region))"
+            self.inconclusiveReason =
+                self.inconclusiveReason ?? "\(location): the history allows too many version orders to check"
         }
-        self.steps += rehearsal.steps
+        self.steps += orderSearch.steps
     }
 
-    private func isTransaction(_ act: Act) -> Bool {
-        act.row != CaseFile.none && self.file.operation(act.row).isPart
+    private func isTransaction(_ node: TransactionNode) -> Bool {
+        node.row != HistoryIndex.none && self.file.operation(node.row).isInTransaction
     }
 
-    /// Tells a region's part in an item from that of others.
-    private mutating func add(_ key: Int, _ region: RegionRank, to builder: inout TieBuilder) {
+    /// Adds a region's operations on an item, noting whether other regions wrote it.
+    private mutating func addItem(_ key: Int, in region: RegionRank, to builder: inout DependencyBuilder) {
         var rows: [UInt32] = []
         var hasOthers = false
         for row in self.file.operations[key] {
@@ -148,40 +148,41 @@ struct TransactionCheck {
             hasOthers
             || self.file.applied[key].contains {
                 let record = self.file.decision($0)
-                return record.region == region && record.stamp.region != region
+                return record.region == region && record.timestamp.region != region
             }
-        for life in self.lives.divide(key, in: region, rows) {
-            builder.add(key, life, hasOthers: hasOthers)
+        for incarnation in self.incarnations.split(key: key, in: region, rows: rows) {
+            builder.addItem(key, during: incarnation, hasOthers: hasOthers)
         }
     }
 
     // MARK: Counterexamples
 
-    private mutating func tell(
-        _ circle: [CircleSearch.Hop],
-        _ graph: ActGraph,
-        _ acts: Acts,
-        _ region: RegionRank
+    private mutating func reportCycle(
+        _ cycle: [CycleSearch.Hop],
+        graph: SerializationGraph,
+        transactions: RegionTransactions,
+        region: RegionRank
     ) {
-        let ties = graph.ties(around: circle)
-        let story = CircleStory(self.file, acts, circle.map(\.act), ties)
-        let place = self.file.names.display(region: region)
-        self.result.violate("\(place): \(Anomaly(ties).text)", story.lines)
+        let edges = graph.simplestEdges(around: cycle)
+        let explanation = CycleExplanation(self.file, transactions, cycle.map(\.transaction), edges)
+        let location = self.file.names.display(region: region)
+        self.result.recordViolation("\(location): \(Anomaly(edges).text)", explanation.lines)
     }
 }
 
-extension ActGraph {
-    /// The plainest tie between each two neighbours of a circle; of a pair by one item, if it can
-    /// be.
-    func ties(around circle: [CircleSearch.Hop]) -> [TieList.Edge] {
-        let all = circle.map { hop in
-            let direct = self.edges(from: hop.act).map { self.edges[$0] }
-                .filter { $0.target == hop.tie.target }
-            return (direct + [hop.tie]).sorted { ($0.tie, $0.key) < ($1.tie, $1.key) }
+extension SerializationGraph {
+    /// Returns the simplest edge between each pair of neighbours in a cycle.
+    ///
+    /// For a cycle of two, it prefers edges on the same item.
+    func simplestEdges(around cycle: [CycleSearch.Hop]) -> [DependencyList.Edge] {
+        let all = cycle.map { hop in
+            let direct = self.edges(from: hop.transaction).map { self.edges[$0] }
+                .filter { $0.target == hop.edge.target }
+            return (direct + [hop.edge]).sorted { ($0.kind, $0.key) < ($1.kind, $1.key) }
         }
         if all.count == 2 {
-            for edge in all[0] where edge.tie != .over {
-                guard let other = all[1].first(where: { $0.key == edge.key && $0.tie != .over })
+            for edge in all[0] where edge.kind != .realTime {
+                guard let other = all[1].first(where: { $0.key == edge.key && $0.kind != .realTime })
                 else { continue }
                 return [edge, other]
             }

@@ -1,95 +1,95 @@
 import History
 
-/// The versions that a region itself wrote of one item, in their order.
+/// The ordered versions of one item that a region wrote itself.
 ///
-/// Stamps give the order. A version without one stands next to what it replaced, or to what
-/// replaced it, if answers tell. Chains that nothing ties to the others come last, and nobody knows
-/// their places.
+/// Timestamps give the order. A version without one is put next to its predecessor or successor, if
+/// a response names either. Chains with no link to the others come last, and their positions are
+/// unknown.
 struct VersionOrder {
     struct Version {
-        var act: Int
-        var stamp: HistoryStamp?
+        var transaction: Int
+        var timestamp: HistoryTimestamp?
         var name: WriteName?
-        /// What its writer was told that it replaced.
-        var replaced: Observed
+        /// The version that this one replaced, according to the write's response.
+        var replaced: ObservedValue
         var isDelete: Bool
     }
 
-    private let file: CaseFile
-    private let fates: Fates
-    /// By write: its place among the versions, or `CaseFile.none`.
+    private let file: HistoryIndex
+    private let outcomes: TransactionOutcomes
+    /// Each write's index in `versions`, or `HistoryIndex.none`.
     private var slots: [UInt32]
     private(set) var versions: [Version] = []
-    /// How many versions have a place in the order.
-    private(set) var placed = 0
+    /// The number of versions whose position is known.
+    private(set) var orderedCount = 0
     /// Whether any of them is a delete.
     private(set) var hasDeletes = false
-    /// Where chains without a place begin.
+    /// The start index of each chain whose position is unknown.
     private(set) var chains: [Int] = []
-    /// Deletes of which nobody knows what they did, if anything, in the order of their beginnings.
-    private var vague: ArraySlice<UInt32> = []
-    /// Where the first of them began; `UInt32.max` without one.
-    private(set) var vagueFrom: UInt32 = .max
+    /// Deletes with an unknown effect, in invocation order.
+    private var unmatchedDeletes: ArraySlice<UInt32> = []
+    /// The invocation of the first unmatched delete, or `UInt32.max` if there is none.
+    private(set) var firstUnmatchedAt: UInt32 = .max
 
-    init(_ file: CaseFile, _ fates: Fates) {
+    init(_ file: HistoryIndex, _ outcomes: TransactionOutcomes) {
         self.file = file
-        self.fates = fates
-        self.slots = [UInt32](repeating: CaseFile.none, count: file.names.writeCount)
+        self.outcomes = outcomes
+        self.slots = [UInt32](repeating: HistoryIndex.none, count: file.names.writeCount)
     }
 
     func slot(of write: WriteName) -> Int? {
         let slot = self.slots[Int(write.number)]
-        return slot == CaseFile.none ? nil : Int(slot)
+        return slot == HistoryIndex.none ? nil : Int(slot)
     }
 
-    private mutating func file(_ slot: UInt32?) {
+    private mutating func updateSlots(_ slot: UInt32?) {
         for (index, version) in self.versions.enumerated() {
             guard let name = version.name else { continue }
             self.slots[Int(name.number)] = slot ?? UInt32(index)
         }
     }
 
-    /// The next item; forgets the former.
+    /// Builds the order for an item, replacing the previous one.
     ///
-    /// With `hasOthers` it may hold versions from elsewhere.
+    /// Set `hasOthers` if the item may hold versions from other regions.
     mutating func build(
-        _ key: Int,
-        _ region: RegionRank,
-        _ life: Life,
+        key: Int,
+        region: RegionRank,
+        incarnation: RegionIncarnation,
         hasOthers: Bool,
-        _ acts: inout Acts
+        transactions: inout RegionTransactions
     ) {
-        self.file(CaseFile.none)
+        self.updateSlots(HistoryIndex.none)
         self.versions.removeAll(keepingCapacity: true)
         self.chains.removeAll(keepingCapacity: true)
-        self.vague = []
-        for row in life.rows { self.add(row, hasOthers: hasOthers, acts) }
-        self.file(nil)
+        self.unmatchedDeletes = []
+        for row in incarnation.rows { self.add(row, hasOthers: hasOthers, transactions) }
+        self.updateSlots(nil)
         // A region that came back was given its own former versions, too.
-        if life.partition == nil { self.addUntold(key, region, &acts) }
-        self.vagueFrom = self.vague.first.map { self.file.operation($0).invoked } ?? .max
-        self.arrange(mayAppend: !hasOthers)
+        if incarnation.partition == nil { self.addUnattributedVersions(key: key, region: region, transactions: &transactions) }
+        self.firstUnmatchedAt = self.unmatchedDeletes.first.map { self.file.operation($0).invoked } ?? .max
+        self.sortVersions(mayAppend: !hasOthers)
         self.hasDeletes = self.versions.contains(where: \.isDelete)
-        self.file(nil)
+        self.updateSlots(nil)
     }
 
-    private mutating func add(_ row: UInt32, hasOthers: Bool, _ acts: Acts) {
+    private mutating func add(_ row: UInt32, hasOthers: Bool, _ transactions: RegionTransactions) {
         let operation = self.file.operation(row)
         guard let write = operation.write else { return }
-        let stamp = operation.stamp ?? self.fates.stamp(of: write)
-        if operation.kind == .delete, stamp == nil, operation.seen.name == nil {
-            if operation.mayHaveWritten, operation.seen == .unknown { self.vague.append(row) }
+        let timestamp = operation.timestamp ?? self.outcomes.timestamp(of: write)
+        if operation.kind == .delete, timestamp == nil, operation.seen.name == nil {
+            if operation.mayHaveWritten, operation.seen == .unknown { self.unmatchedDeletes.append(row) }
             return
         }
-        // Another region's delete came in before this one was carried out.
-        if hasOthers, operation.kind == .delete, stamp == nil, operation.outcome == .ok { return }
-        // A write of its own that nobody saw, and whose answer tells nothing, binds nobody.
-        let isTold = stamp != nil || operation.seen != .unknown || operation.isPart
-        guard let act = acts[row], isTold || self.fates.isSeen(write) else { return }
+        // Another region's delete arrived before this one executed.
+        if hasOthers, operation.kind == .delete, timestamp == nil, operation.outcome == .ok { return }
+        // An unobserved single write whose response names no version creates no dependency.
+        let isKnown = timestamp != nil || operation.seen != .unknown || operation.isInTransaction
+        guard let node = transactions[row], isKnown || self.outcomes.isSeen(write) else { return }
         self.versions.append(
             Version(
-                act: act,
-                stamp: stamp,
+                transaction: node,
+                timestamp: timestamp,
                 name: write,
                 replaced: operation.seen,
                 isDelete: operation.kind == .delete
@@ -97,30 +97,30 @@ struct VersionOrder {
         )
     }
 
-    /// Versions of the region of which only its replicas tell: those of deletes without an answer.
-    private mutating func addUntold(_ key: Int, _ region: RegionRank, _ acts: inout Acts) {
-        var untold: [(stamp: HistoryStamp, row: UInt32)] = []
+    /// Adds local versions that only replicas recorded, which are deletes without a response.
+    private mutating func addUnattributedVersions(key: Int, region: RegionRank, transactions: inout RegionTransactions) {
+        var unattributed: [(timestamp: HistoryTimestamp, row: UInt32)] = []
         for row in self.file.applied[key] {
             let record = self.file.decision(row)
-            guard record.region == region, record.stamp.region == region,
+            guard record.region == region, record.timestamp.region == region,
                 record.decision == .applied
             else { continue }
             let slot = record.write.name.flatMap { self.slot(of: $0) }
-            if let slot, self.versions[slot].stamp == record.stamp { continue }
-            untold.append((record.stamp, row))
+            if let slot, self.versions[slot].timestamp == record.timestamp { continue }
+            unattributed.append((record.timestamp, row))
         }
-        guard !untold.isEmpty else { return }
-        var known = Set(self.versions.compactMap(\.stamp))
-        untold.sort { ($0.stamp, $0.row) < ($1.stamp, $1.row) }
-        for (stamp, row) in untold where known.insert(stamp).inserted {
+        guard !unattributed.isEmpty else { return }
+        var known = Set(self.versions.compactMap(\.timestamp))
+        unattributed.sort { ($0.timestamp, $0.row) < ($1.timestamp, $1.row) }
+        for (timestamp, row) in unattributed where known.insert(timestamp).inserted {
             let record = self.file.decision(row)
             // An update without a name leaves an earlier one's in the item.
             let isOwn = record.write.name.map { self.file.writer(of: $0) == nil } ?? false
-            let maker = record.isDelete ? self.takeMaker(ofDeleteAt: record.rank) : nil
+            let maker = record.isDelete ? self.claimWriter(ofDeleteAt: record.rank) : nil
             self.versions.append(
                 Version(
-                    act: maker.flatMap { acts[$0] } ?? acts.addUntold(at: record.rank),
-                    stamp: stamp,
+                    transaction: maker.flatMap { transactions[$0] } ?? transactions.addUnattributedWrite(at: record.rank),
+                    timestamp: timestamp,
                     name: maker.flatMap { self.file.operation($0).write }
                         ?? (isOwn ? record.write.name : nil),
                     replaced: .unknown,
@@ -130,101 +130,102 @@ struct VersionOrder {
         }
     }
 
-    /// The only vague delete that can have made a version that was there at a position; it is no
-    /// longer vague.
-    private mutating func takeMaker(ofDeleteAt rank: UInt32) -> UInt32? {
-        let first = self.vague.prefix(2).filter { self.file.operation($0).invoked < rank }
-        return first.count == 1 ? self.vague.popFirst() : nil
+    /// Removes and returns the unmatched delete that began before a position, if there is exactly
+    /// one.
+    private mutating func claimWriter(ofDeleteAt rank: UInt32) -> UInt32? {
+        let first = self.unmatchedDeletes.prefix(2).filter { self.file.operation($0).invoked < rank }
+        return first.count == 1 ? self.unmatchedDeletes.popFirst() : nil
     }
 
     // MARK: Order
 
-    private mutating func arrange(mayAppend: Bool) {
+    private mutating func sortVersions(mayAppend: Bool) {
         self.versions.sort { left, right in
-            guard let mine = left.stamp, let yours = right.stamp else { return left.stamp != nil }
-            return (mine, left.act) < (yours, right.act)
+            guard let mine = left.timestamp, let yours = right.timestamp else { return left.timestamp != nil }
+            return (mine, left.transaction) < (yours, right.transaction)
         }
-        self.placed = self.versions.count { $0.stamp != nil }
-        guard self.placed < self.versions.count else { return }
-        self.file(nil)
-        self.arrangeChains()
+        self.orderedCount = self.versions.count { $0.timestamp != nil }
+        guard self.orderedCount < self.versions.count else { return }
+        self.updateSlots(nil)
+        self.orderChains()
         if mayAppend, self.mayAppendLast {
-            self.placed = self.versions.count
+            self.orderedCount = self.versions.count
             self.chains = []
         }
-        // Stamps are looked up among all that have a place.
-        for index in 0..<self.placed where self.versions[index].stamp == nil {
-            self.versions[index].stamp =
-                index > 0 ? self.versions[index - 1].stamp : HistoryStamp(0, 0)
+        // The binary search needs a timestamp on every ordered version.
+        for index in 0..<self.orderedCount where self.versions[index].timestamp == nil {
+            self.versions[index].timestamp =
+                index > 0 ? self.versions[index - 1].timestamp : HistoryTimestamp(0, 0)
         }
     }
 
-    /// Puts what has no stamp next to what it replaced, or before what replaced it.
-    private mutating func arrangeChains() {
+    /// Puts each version without a timestamp after its predecessor or before its successor.
+    private mutating func orderChains() {
         let makers = self.versions.map { version in
             version.replaced.name.flatMap { self.slot(of: $0) }
         }
-        var heirs = [[Int]](repeating: [], count: makers.count)
-        for (index, maker) in makers.enumerated().reversed() where index >= self.placed {
-            if let maker { heirs[maker].append(index) }
+        var children = [[Int]](repeating: [], count: makers.count)
+        for (index, maker) in makers.enumerated().reversed() where index >= self.orderedCount {
+            if let maker { children[maker].append(index) }
         }
         var order: [Int] = []
         var isDone = [Bool](repeating: false, count: makers.count)
-        /// A version and those without stamps that follow it.
+        /// Appends a version and its successors that have no timestamps.
         func place(_ first: Int) {
             var next = [first]
             while let index = next.popLast() {
                 guard !isDone[index] else { continue }
                 isDone[index] = true
                 order.append(index)
-                next += heirs[index]
+                next += children[index]
             }
         }
-        let stamped = self.placed
-        /// The first of the versions without stamps that lead to this one; in a circle, any.
+        let timestamped = self.orderedCount
+        /// Returns the first version without a timestamp that leads to this one, or any one in a
+        /// cycle.
         func head(of index: Int) -> Int {
             var head = index
             var length = 0
-            while let maker = makers[head], maker >= stamped, !isDone[maker], length < makers.count
+            while let maker = makers[head], maker >= timestamped, !isDone[maker], length < makers.count
             {
                 head = maker
                 length += 1
             }
             return head
         }
-        for index in 0..<stamped {
+        for index in 0..<timestamped {
             let first = head(of: index)
             if first != index { place(first) }
             place(index)
         }
-        self.placed = order.count
-        /// Of chains whose writers were told what was there before.
-        var toldCount = 0
-        for isTold in [true, false] {
-            for index in stamped..<makers.count where !isDone[index] {
+        self.orderedCount = order.count
+        /// The number of chains whose first write reported what it replaced.
+        var knownCount = 0
+        for isKnown in [true, false] {
+            for index in timestamped..<makers.count where !isDone[index] {
                 let first = head(of: index)
-                guard (self.versions[first].replaced != .unknown) == isTold else { continue }
-                if isTold { toldCount += 1 }
+                guard (self.versions[first].replaced != .unknown) == isKnown else { continue }
+                if isKnown { knownCount += 1 }
                 self.chains.append(order.count)
                 place(first)
                 place(index)
             }
         }
         self.versions = order.map { self.versions[$0] }
-        // Where there are no stamps, a chain is the order if there is no other like it.
-        if self.placed == 0, toldCount == 1 || self.chains.count == 1 {
+        // Without timestamps, a chain is the order if it is the only one of its kind.
+        if self.orderedCount == 0, knownCount == 1 || self.chains.count == 1 {
             self.chains.removeFirst()
-            self.placed = self.chains.first ?? order.count
+            self.orderedCount = self.chains.first ?? order.count
         }
     }
 
-    /// Whether a single version without a place can only be the last: before any other it would
-    /// have been seen by the writer of that.
+    /// Whether the only unordered version must be last, because any later writer would have seen
+    /// it.
     private var mayAppendLast: Bool {
-        guard self.placed > 0, self.placed == self.versions.count - 1, self.vagueFrom == .max,
+        guard self.orderedCount > 0, self.orderedCount == self.versions.count - 1, self.firstUnmatchedAt == .max,
             let last = self.versions.last, last.replaced == .unknown, !last.isDelete
         else { return false }
-        return (0..<self.placed).allSatisfy { index in
+        return (0..<self.orderedCount).allSatisfy { index in
             let replaced = self.versions[index].replaced
             guard index > 0 else { return replaced != .unknown }
             let before = self.versions[index - 1]
@@ -233,17 +234,17 @@ struct VersionOrder {
         }
     }
 
-    // MARK: Places
+    // MARK: Positions
 
-    /// Where a stamp stands: the version that has it, or else the first that is newer.
-    func place(of stamp: HistoryStamp) -> (index: Int, isExact: Bool) {
-        let index = self.versions[..<self.placed].end { $0.stamp.map { $0 < stamp } ?? false }
-        return (index, index < self.placed && self.versions[index].stamp == stamp)
+    /// Returns the index of the version with this timestamp, or else of the first newer one.
+    func position(of timestamp: HistoryTimestamp) -> (index: Int, isExact: Bool) {
+        let index = self.versions[..<self.orderedCount].partitionPoint { $0.timestamp.map { $0 < timestamp } ?? false }
+        return (index, index < self.orderedCount && self.versions[index].timestamp == timestamp)
     }
 }
 
-/// When an item was not there: before its first version, and after each delete.
-struct Absences {
+/// The intervals in which an item was absent: before its first version and after each delete.
+struct ItemAbsences {
     struct Gap {
         /// The delete that it begins with, or -1.
         var start: Int
@@ -257,8 +258,8 @@ struct Absences {
     /// The position after which neither a gap nor an earlier one can have gone on.
     private let ends: [UInt32]
 
-    init(_ order: VersionOrder, _ acts: Acts) {
-        let versions = order.versions[..<order.placed]
+    init(_ order: VersionOrder, _ transactions: RegionTransactions) {
+        let versions = order.versions[..<order.orderedCount]
         var gaps: [Gap] = []
         var start: Int? = -1
         for (index, version) in versions.enumerated() {
@@ -270,8 +271,8 @@ struct Absences {
             }
         }
         if let start { gaps.append(Gap(start: start, end: versions.count)) }
-        var begins = gaps.map { $0.start < 0 ? 0 : acts.all[versions[$0.start].act].begins }
-        var ends = gaps.map { $0.end < versions.count ? acts.all[versions[$0.end].act].ends : .max }
+        var begins = gaps.map { $0.start < 0 ? 0 : transactions.all[versions[$0.start].transaction].begins }
+        var ends = gaps.map { $0.end < versions.count ? transactions.all[versions[$0.end].transaction].ends : .max }
         for index in gaps.indices.dropLast().reversed() {
             begins[index] = min(begins[index], begins[index + 1])
         }
@@ -281,9 +282,10 @@ struct Absences {
         self.ends = ends
     }
 
-    /// The first and the last gap in which an act may have been, as far as real time tells; the
-    /// first is behind the last when there is none.
-    func range(of act: Act) -> (first: Int, last: Int) {
-        (self.ends.end { $0 < act.begins }, self.begins.end { $0 < act.ends } - 1)
+    /// Returns the first and last gap that real time allows for a transaction.
+    ///
+    /// If there is none, `first` exceeds `last`.
+    func range(of node: TransactionNode) -> (first: Int, last: Int) {
+        (self.ends.partitionPoint { $0 < node.begins }, self.begins.partitionPoint { $0 < node.ends } - 1)
     }
 }

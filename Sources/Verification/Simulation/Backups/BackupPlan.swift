@@ -1,21 +1,20 @@
 import JSON
 public import Primitives
 
-/// Which tables are archived, what is restored of them, and how well the vault works.
+/// A scenario's backups, restores and backup store faults.
 public struct BackupPlan: Equatable, Sendable {
     /// The regions in which the clients' table is archived before they begin.
     public var continuousIn: [Int]
     public var restores: [PlannedRestore]
-    /// What is drawn beside these is drawn of this alone.
+    /// The seed for all random backup operations.
     public var seed: UInt64 = 0
-    /// Between two things that operators do, on average: switch archives of any table on and off,
-    /// copy, drop what is old, read a moment, restore it.
+    /// The mean interval between random operations, or nil for none.
     ///
-    /// Nil where nobody does any of that.
+    /// An operation enables, disables, copies, trims, reads or restores the archive of any table.
     public var pause: Nanoseconds?
-    /// An append to the vault takes up to so long.
+    /// The maximum duration of an append to the backup store.
     public var appendTime: Nanoseconds = .milliseconds(1)
-    /// Of a hundred appends so many fail while things break, after any number of their bytes.
+    /// The percentage of appends that fail, after any number of bytes, while faults are injected.
     public var failedPercent: UInt64 = 0
 
     public init(continuousIn: [Int], restores: [PlannedRestore] = []) {
@@ -27,9 +26,9 @@ public struct BackupPlan: Equatable, Sendable {
 /// A restore of the clients' table into a new one; times count from when clients began.
 public struct PlannedRestore: Equatable, Sendable {
     public var at: Nanoseconds
-    /// One of those in which the table is archived.
+    /// The source region, which must have continuous backups.
     public var region: Int
-    /// The moment; not after ``at``.
+    /// The restore time, which is not after ``at``.
     public var to: Nanoseconds
     /// The region of the new table.
     public var into: Int
@@ -42,25 +41,25 @@ public struct PlannedRestore: Equatable, Sendable {
     }
 }
 
-/// What became of a restore.
+/// The result of a restore.
 public struct RestoreReport: Equatable, Sendable {
     public var began: Instant
-    /// When the new table was active; nil when the vault did not have the moment.
+    /// When the new table became active, or nil if the backup did not cover the restore time.
     public var ended: Instant?
     public var items = 0
 }
 
-extension Swarm {
-    /// In one seed of four, unless it is asked for.
-    static func backups(_ scenario: Scenario, _ given: Given) -> BackupPlan? {
-        var swarm = Swarm(seed: scenario.seed ^ 0xBAC0_02F6)
+extension ScenarioGenerator {
+    /// Generates a backup plan for one seed in four, unless overridden.
+    static func backups(_ scenario: Scenario, _ given: Overrides) -> BackupPlan? {
+        var swarm = ScenarioGenerator(seed: scenario.seed ^ 0xBAC0_02F6)
         let isDrawn = swarm.random.chance(1, outOf: 4) && given.faults == .swarm
         guard given.archives ?? isDrawn else { return nil }
         let regions = scenario.plan.regions.indices.filter { _ in swarm.random.chance(1, outOf: 2) }
         var plan = BackupPlan(continuousIn: regions)
         plan.seed = swarm.random.next()
-        plan.pause = swarm.spread(.milliseconds(40), .milliseconds(640))
-        plan.appendTime = swarm.spread(.microseconds(50), .milliseconds(200))
+        plan.pause = swarm.logUniform(.milliseconds(40), .milliseconds(640))
+        plan.appendTime = swarm.logUniform(.microseconds(50), .milliseconds(200))
         plan.failedPercent = swarm.one(of: [0, 0, 2, 20])
         return plan
     }
@@ -101,7 +100,7 @@ extension BackupPlan {
         self.failedPercent = min(100, json["failedPercent"]?.uint64 ?? 0)
     }
 
-    /// The same in a cluster with one region less.
+    /// Returns the plan for the cluster without this region.
     func without(region: Int) -> BackupPlan {
         let moved = { (other: Int) in other > region ? other - 1 : other }
         var smaller = self

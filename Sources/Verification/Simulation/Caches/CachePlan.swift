@@ -2,15 +2,15 @@ import DaxCore
 import JSON
 public import Primitives
 
-/// Caches in front of some regions, through which the clients of those regions ask.
+/// The caches through which the clients of some regions send their requests.
 public struct CachePlan: Equatable, Sendable {
     /// The nodes in front of one region.
     public struct Cluster: Equatable, Sendable {
         public var region: Int
         public var nodes = 3
-        /// Zero: for as long as there is room.
+        /// The item TTL, or zero to keep items until they are evicted.
         public var itemLifetime: Nanoseconds = .seconds(300)
-        /// Zero: pages are not cached.
+        /// The page TTL, or zero to cache no pages.
         public var pageLifetime: Nanoseconds = .seconds(300)
         public var bytesMax = 64 << 20
 
@@ -19,50 +19,50 @@ public struct CachePlan: Equatable, Sendable {
 
     /// At most one for each region.
     public var clusters: [Cluster]
-    /// Of a hundred requests so many go around the cache.
-    public var aroundPercent: UInt64 = 0
-    /// The most that a cache's node takes to reach another, or its region's gateway.
-    public var wayMax: Nanoseconds = .microseconds(500)
+    /// The percentage of requests that bypass the cache.
+    public var bypassPercent: UInt64 = 0
+    /// The maximum latency from a cache node to another, or to its region's gateway.
+    public var latencyMax: Nanoseconds = .microseconds(500)
 
     public init(clusters: [Cluster]) { self.clusters = clusters }
 
-    /// The longest that any entry is served; nil for no such end.
+    /// The longest TTL of any entry, or nil if some never expire.
     var lifetime: Nanoseconds? {
         guard self.clusters.allSatisfy({ $0.itemLifetime > 0 }) else { return nil }
         return self.clusters.map { max($0.itemLifetime, $0.pageLifetime) }.max()
     }
 
-    /// The same in a cluster with one region less.
+    /// Returns the plan for the cluster without this region.
     func without(region: Int) -> CachePlan {
         var smaller = self
         smaller.clusters.removeAll { $0.region == region }
-        for place in smaller.clusters.indices where smaller.clusters[place].region > region {
-            smaller.clusters[place].region -= 1
+        for index in smaller.clusters.indices where smaller.clusters[index].region > region {
+            smaller.clusters[index].region -= 1
         }
         return smaller
     }
 }
 
-/// What breaks at one node of a cache.
-public enum CacheTrouble: Equatable, Sendable {
-    /// It starts again, empty, when the fault ends.
+/// A fault injected into one cache node.
+public enum CacheNodeFault: Equatable, Sendable {
+    /// The node crashes, and restarts empty when the fault ends.
     case crash
     case freeze
-    /// Its stream to the node at a place breaks with what is on it, until the fault ends.
+    /// The stream to another node is broken until the fault ends, and loses messages in flight.
     case cut(to: Int)
-    /// What is on that stream waits.
+    /// Messages to another node are held back.
     case stall(to: Int)
-    /// All that it sends comes so much later.
+    /// Everything that the node sends is delayed by this much.
     case slow(Nanoseconds)
 
-    /// In words, for the node at a place.
-    func summary(_ region: String, _ place: Int) -> String {
-        let name = CacheCluster.name(region, place)
+    /// Describes the fault on a given node.
+    func summary(region: String, node index: Int) -> String {
+        let name = SimulatedCacheCluster.name(region, index)
         switch self {
         case .crash: return "crash \(name)"
         case .freeze: return "freeze \(name)"
-        case .cut(let to): return "cut \(name) > \(CacheCluster.name(region, to))"
-        case .stall(let to): return "stall \(name) > \(CacheCluster.name(region, to))"
+        case .cut(let to): return "cut \(name) > \(SimulatedCacheCluster.name(region, to))"
+        case .stall(let to): return "stall \(name) > \(SimulatedCacheCluster.name(region, to))"
         case .slow(let time): return "slow \(name) \(time / 1_000_000) ms"
         }
     }
@@ -71,7 +71,7 @@ public enum CacheTrouble: Equatable, Sendable {
 // MARK: Scenario files
 
 extension CachePlan {
-    /// A time to which a clock's can be added.
+    /// The longest duration that can be added to a clock without overflow.
     fileprivate static let timeMax: Nanoseconds = 1 << 60
 
     var json: JSONValue {
@@ -84,8 +84,8 @@ extension CachePlan {
             ]
         }
         return [
-            "clusters": .array(clusters), "aroundPercent": .integer(self.aroundPercent),
-            "way": .integer(self.wayMax),
+            "clusters": .array(clusters), "aroundPercent": .integer(self.bypassPercent),
+            "way": .integer(self.latencyMax),
         ]
     }
 
@@ -107,12 +107,12 @@ extension CachePlan {
             }
             self.clusters.append(cluster)
         }
-        self.aroundPercent = min(100, json["aroundPercent"]?.uint64 ?? 0)
-        self.wayMax = min(json["way"]?.uint64 ?? self.wayMax, Self.timeMax)
+        self.bypassPercent = min(100, json["aroundPercent"]?.uint64 ?? 0)
+        self.latencyMax = min(json["way"]?.uint64 ?? self.latencyMax, Self.timeMax)
     }
 }
 
-extension CacheTrouble {
+extension CacheNodeFault {
     var json: JSONValue {
         switch self {
         case .crash: ["shape": "crash"]

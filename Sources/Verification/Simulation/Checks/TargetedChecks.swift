@@ -15,7 +15,7 @@ extension History {
         var applied: Set<Version> = []
         var reads: [UInt64: (region: RegionRank, key: KeyName?)] = [:]
         var returned: [(id: UInt64, version: Version)] = []
-        func note(_ id: UInt64, _ key: KeyName?, _ seen: Observed) {
+        func recordRead(_ id: UInt64, _ key: KeyName?, _ seen: ObservedValue) {
             guard let read = reads[id], let key = key ?? read.key, let write = seen.name else {
                 return
             }
@@ -28,10 +28,10 @@ extension History {
                 applied.insert(Version(region: record.region, key: record.key, write: write))
             case .invoke(let read) where staleReads.contains(read.id):
                 reads[read.id] = (read.region, read.key)
-            case .ask(let read) where staleReads.contains(read.id):
+            case .pageRequest(let read) where staleReads.contains(read.id):
                 reads[read.id] = (read.region, nil)
-            case .ok(let completion): note(completion.id, nil, completion.write)
-            case .row(let row): note(row.id, row.key, row.write)
+            case .ok(let completion): recordRead(completion.id, nil, completion.write)
+            case .row(let row): recordRead(row.id, row.key, row.write)
             default: break
             }
         }
@@ -48,12 +48,12 @@ extension World {
     var repeatedConflict: String? {
         struct Pair: Hashable {
             var key: [UInt8]
-            var winner: HistoryStamp
-            var loser: HistoryStamp
+            var winner: HistoryTimestamp
+            var loser: HistoryTimestamp
         }
-        for machine in self.machines where !machine.disk.isRotten {
+        for machine in self.machines where !machine.disk.isCorrupt {
             guard let process = machine.process else { continue }
-            for replica in process.loop.node.servingReplicas(of: RequestForms.table) {
+            for replica in process.loop.node.servingReplicas(of: WorkloadRequestBuilder.table) {
                 var seen: Set<Pair> = []
                 let entries = try? process.loop.node.conflicts(
                     of: replica.id,
@@ -61,7 +61,7 @@ extension World {
                     max: 100_000
                 )
                 for record in (entries ?? []).map(\.record) {
-                    let (winner, loser) = (HistoryStamp(record.winner), HistoryStamp(record.loser))
+                    let (winner, loser) = (HistoryTimestamp(record.winner), HistoryTimestamp(record.loser))
                     guard seen.insert(Pair(key: record.key, winner: winner, loser: loser)).inserted
                     else {
                         return "a conflict is recorded twice: partition \(replica.id.number) on "

@@ -14,49 +14,49 @@ extension TablePlan.Stream {
 }
 
 extension UInt64 {
-    /// Every 1,024th turn, and ever more seldom as a run goes on: streams are read from their
-    /// beginning, and would else take a time that grows with the square of the run's.
+    /// Whether to check streams on this turn: every 1,024th at first, then ever less often.
+    ///
+    /// Streams are read from the start, so a fixed interval would take quadratic time.
     var isTurnToReadStreams: Bool {
         let doublings = Swift.max(0, Self.bitWidth - self.leadingZeroBitCount - 16)
         return self % (1_024 << Self(doublings)) == 0
     }
 }
 
-/// Whether a table's stream tells what happened: each version of an item once, in order, and in the
-/// end what the items are.
+/// Checks that a stream has each version once, in order, and ends with the current items.
 extension World {
-    /// The first thing that is wrong with what the shards on one machine tell.
-    func streamFault(_ plan: TablePlan, _ forms: RequestForms, on machine: Machine) -> String? {
+    /// Returns the first violation in the shards on one machine.
+    func streamViolation(_ plan: TablePlan, _ forms: WorkloadRequestBuilder, on machine: Machine) -> String? {
         guard let stream = plan.stream, let process = machine.process else { return nil }
-        return self.streamFault(in: process.loop.node.writers(of: RequestForms.table), machine) {
-            self.fault(of: $0, stream, forms, on: machine, $1)
+        return self.streamViolation(in: process.loop.node.writtenPartitions(of: WorkloadRequestBuilder.table), machine) {
+            self.replayViolation(in: $0, stream: stream, builder: forms, on: machine, partition: $1)
         }
     }
 
-    /// The same of all tables that have had a name: their streams outlive them.
-    func streamFault(ofAll table: String, on machine: Machine) -> String? {
+    /// Checks the streams of every table that has had this name, since streams outlive tables.
+    func streamViolation(ofAll table: String, on machine: Machine) -> String? {
         guard let process = machine.process, !machine.isSyncing else { return nil }
         let partitions = process.loop.node.streamedPartitions(ofAll: table)
-        return self.streamFault(in: partitions, machine) { told, _ in
-            var retraced = RetracedItems(isWhole: told.isWhole, showsFormer: true)
-            for record in told.records {
-                if let fault = retraced.take(record) { return fault }
+        return self.streamViolation(in: partitions, machine) { changes, _ in
+            var replay = StreamReplayState(isComplete: changes.isComplete, hasOldImages: true)
+            for record in changes.records {
+                if let violation = replay.apply(record) { return violation }
             }
             return nil
         }
     }
 
-    /// The writes that the streams of a region tell of all tables of a name; nil when some of them
-    /// may be forgotten.
-    func writesTold(ofAll table: String, in region: Int) -> Set<[UInt8]>? {
+    /// Returns the writes in a region's streams for a table name, or nil if some may have been
+    /// dropped.
+    func streamedWrites(ofAll table: String, in region: Int) -> Set<[UInt8]>? {
         var writes: Set<[UInt8]> = []
         for machine in self.machines(in: region) {
-            guard let process = machine.process, !machine.disk.isRotten,
+            guard let process = machine.process, !machine.disk.isCorrupt,
                 process.loop.node.keepsAllStreams
             else { return nil }
             for partition in process.loop.node.streamedPartitions(ofAll: table) {
-                let told = try? process.loop.node.streamed(partition)
-                for record in told?.records ?? [] {
+                let changes = try? process.loop.node.streamedChanges(partition)
+                for record in changes?.records ?? [] {
                     if let write = record.current?.writeID { writes.insert(write) }
                 }
             }
@@ -64,52 +64,52 @@ extension World {
         return writes
     }
 
-    private func streamFault(
+    private func streamViolation(
         in partitions: [PartitionID],
         _ machine: Machine,
         by judge: (StreamedChanges, PartitionID) -> String?
     ) -> String? {
-        guard let process = machine.process, !machine.disk.isRotten else { return nil }
+        guard let process = machine.process, !machine.disk.isCorrupt else { return nil }
         for partition in partitions {
-            let fault: String?
+            let violation: String?
             do throws(StreamReadError) {
-                guard let told = try process.loop.node.streamed(partition) else { continue }
-                fault = judge(told, partition)
+                guard let changes = try process.loop.node.streamedChanges(partition) else { continue }
+                violation = judge(changes, partition)
             } catch {
-                fault = "cannot be read: \(error)"
+                violation = "cannot be read: \(error)"
             }
-            if let fault {
+            if let violation {
                 return "the stream of partition \(partition.number) on "
-                    + "\(self.name(machine.index)) \(fault)"
+                    + "\(self.name(machine.index)) \(violation)"
             }
         }
         return nil
     }
 
-    private func fault(
-        of told: StreamedChanges,
-        _ stream: TablePlan.Stream,
-        _ forms: RequestForms,
+    private func replayViolation(
+        in changes: StreamedChanges,
+        stream: TablePlan.Stream,
+        builder forms: WorkloadRequestBuilder,
         on machine: Machine,
-        _ partition: PartitionID
+        partition: PartitionID
     ) -> String? {
-        var retraced = RetracedItems(isWhole: told.isWhole, showsFormer: stream.showsFormer)
-        for record in told.records {
-            guard let fault = retraced.take(record) else { continue }
+        var replay = StreamReplayState(isComplete: changes.isComplete, hasOldImages: stream.hasOldImages)
+        for record in changes.records {
+            guard let violation = replay.apply(record) else { continue }
             let key = forms.keyName(stored: record.key.bytes)
-            return "\(fault): \(String(decoding: key, as: UTF8.self))"
+            return "\(violation): \(String(decoding: key, as: UTF8.self))"
         }
-        guard !told.isSealed else { return nil }
-        var items = retraced.items
-        var fault: String?
+        guard !changes.isSealed else { return nil }
+        var items = replay.items
+        var violation: String?
         self.eachVersion(on: machine, partition) { key, record in
             let item = record.item
-            let known = items.removeValue(forKey: key) ?? (told.isWhole ? .some(nil) : nil)
-            guard fault == nil, let known, known != item else { return }
+            let known = items.removeValue(forKey: key) ?? (changes.isComplete ? .some(nil) : nil)
+            guard violation == nil, let known, known != item else { return }
             let name = String(decoding: forms.keyName(stored: key), as: UTF8.self)
-            fault = "does not end with the current value of \(name)"
+            violation = "does not end with the current value of \(name)"
         }
-        if fault != nil { return fault }
+        if violation != nil { return violation }
         let left = items.filter { $0.value != nil }.keys.min { $0.lexicographicallyPrecedes($1) }
         return left.map {
             "still contains "
@@ -119,33 +119,33 @@ extension World {
     }
 }
 
-/// What became of items, as a stream tells it.
-struct RetracedItems {
-    /// The stream begins with the partition.
-    let isWhole: Bool
-    let showsFormer: Bool
+/// The items that result from replaying a stream.
+struct StreamReplayState {
+    /// Whether the stream goes back to the partition's creation.
+    let isComplete: Bool
+    let hasOldImages: Bool
     private(set) var items: [[UInt8]: Item?] = [:]
     private var last = StreamPosition(number: 0)
 
-    init(isWhole: Bool, showsFormer: Bool) {
-        self.isWhole = isWhole
-        self.showsFormer = showsFormer
+    init(isComplete: Bool, hasOldImages: Bool) {
+        self.isComplete = isComplete
+        self.hasOldImages = hasOldImages
     }
 
-    /// - Returns: what is wrong with a record, if anything.
-    mutating func take(_ record: StreamRecord) -> String? {
+    /// - Returns: The record's violation, if any.
+    mutating func apply(_ record: StreamRecord) -> String? {
         guard record.position > self.last else { return "contains a change twice" }
         self.last = record.position
         let key = record.key.bytes
-        // What was there before the oldest shard that is kept nobody knows.
-        let before = self.items[key] ?? (self.isWhole ? .some(nil) : nil)
+        // The state before the oldest retained shard is unknown.
+        let before = self.items[key] ?? (self.isComplete ? .some(nil) : nil)
         self.items[key] = .some(record.current)
         guard let before else { return nil }
         if before == record.current { return "contains a record that changes nothing" }
         if (before == nil) != (record.event == .insert) {
             return "has a \(record.event) record that contradicts earlier records"
         }
-        if self.showsFormer, before != record.former {
+        if self.hasOldImages, before != record.former {
             return "misses a version before entry \(record.position.entry)"
         }
         return nil

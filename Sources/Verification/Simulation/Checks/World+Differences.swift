@@ -5,12 +5,11 @@ import Primitives
 
 /// Where replicas differ, key by key.
 extension World {
-    private typealias Held = (node: Int, key: [UInt8], record: ItemRecord)
+    private typealias StoredCopy = (node: Int, key: [UInt8], record: ItemRecord)
 
-    /// A line for each of the first keys of which not every replica that holds its partition has
-    /// the same version.
+    /// Describes up to `limit` keys whose replicas hold different versions.
     func differences(in regions: [Int], max limit: Int) -> [String] {
-        var held: [Held] = []
+        var held: [StoredCopy] = []
         for machine in self.machines {
             held += self.versions(on: machine).map { (machine.index, $0.key, $0.record) }
         }
@@ -26,16 +25,16 @@ extension World {
             let copiesMax = regions.reduce(0) {
                 $0 + min(self.plan.regions[$1].nodes, self.plan.replicationFactor)
             }
-            let stamp = held[start].record.stamp
-            if copies.count < copiesMax || copies.contains(where: { $0.record.stamp != stamp }) {
-                lines.append(self.line(Array(copies)))
+            let timestamp = held[start].record.timestamp
+            if copies.count < copiesMax || copies.contains(where: { $0.record.timestamp != timestamp }) {
+                lines.append(self.describeCopies(Array(copies)))
             }
             start = end
         }
         return lines
     }
 
-    private func line(_ copies: [Held]) -> String {
+    private func describeCopies(_ copies: [StoredCopy]) -> String {
         let key = copies[0].key
         let length = Int(key[8]) << 8 | Int(key[9])
         let name = [key[10..<10 + length], key[(10 + length)...]].filter { !$0.isEmpty }
@@ -43,7 +42,7 @@ extension World {
         let texts = copies.map { node, _, record in
             let write = record.item?.writeID.map { String(decoding: $0, as: UTF8.self) } ?? "?"
             return "\(self.name(node)) \(record.isTombstone ? "deleted" : write) at "
-                + "\(record.stamp.time % 1_000_000_000_000).\(record.stamp.region.rank)"
+                + "\(record.timestamp.time % 1_000_000_000_000).\(record.timestamp.region.rank)"
         }
         return "\(name): " + texts.joined(separator: ", ")
     }

@@ -2,24 +2,24 @@ import NodeCore
 import PartitionStore
 import Primitives
 
-/// What replicas know of transactions.
+/// Compares the transaction state of replicas.
 extension World {
-    /// Whether the replicas of every partition have the same marks, decisions and tokens.
+    /// Whether the replicas of every partition have the same intents, decisions and tokens.
     func agreesOnTransactions(in regions: [Int]) -> Bool {
         for region in regions {
             var known: [PartitionID: UInt64] = [:]
             for machine in self.machines(in: region) {
-                for place in machine.process?.loop.node.partitionPlaces ?? [] {
-                    let sum = self.transactionRecords(on: machine, place.partition)
-                    guard known[place.partition] ?? sum == sum else { return false }
-                    known[place.partition] = sum
+                for replica in machine.process?.loop.node.hostedPartitions ?? [] {
+                    let sum = self.transactionRecordsHash(on: machine, partition: replica.partition)
+                    guard known[replica.partition] ?? sum == sum else { return false }
+                    known[replica.partition] = sum
                 }
             }
         }
         return true
     }
 
-    private func transactionRecords(on machine: Machine, _ partition: PartitionID) -> UInt64 {
+    private func transactionRecordsHash(on machine: Machine, partition: PartitionID) -> UInt64 {
         var sum: UInt64 = 0
         machine.disk.items.eachRecord(
             .transaction,

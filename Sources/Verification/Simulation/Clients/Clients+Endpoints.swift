@@ -29,22 +29,22 @@ extension Clients {
     func dispatch(_ number: UInt64) {
         let wasDelayed = !self.delayed.isEmpty && self.delayed.remove(number) != nil
         guard let pending = self.pending[number] else { return self.deliverLateWrite(number) }
-        // A survey compares what the regions hold.
-        if let detour = self.detour, !self.isSurveying, !wasDelayed, detour(pending) { return }
+        // The final queries bypass caches, because they compare the regions' contents.
+        if let detour = self.cacheInterceptor, !self.isRunningFinalQueries, !wasDelayed, detour(pending) { return }
         let region = pending.drawn.region
         switch self.endpoints[region] {
         case .silent: break
-        case .holding: self.hold(pending.operation, as: number, in: region)
-        case .refuse: self.finish(number, .refused("ConnectionRefused"))
+        case .holding: self.holdWrite(pending.operation, as: number, in: region)
+        case .reject: self.finish(number, .refused("ConnectionRefused"))
         case .errors: self.finish(number, .refused("ServiceUnavailableException"))
         case .slow(let latency) where !wasDelayed: self.delay(number, by: latency)
         case .slow, nil:
-            if self.rules?.take(pending) != true { self.forward(pending.operation, of: pending) }
+            if self.rules?.intercept(pending) != true { self.forward(pending.operation, of: pending) }
         }
     }
 
     /// Sends a client's request to a node; `stale` makes the node read an earlier state.
-    func forward(_ operation: DynamoAPI.Operation, of pending: Pending, stale: RequestEffect? = nil)
+    func forward(_ operation: DynamoAPI.Operation, of pending: PendingRequest, stale: RequestEffect? = nil)
     {
         if !self.send(operation, as: pending.id, to: pending.drawn.region, stale: stale) {
             self.finish(pending.id, .refused("ServiceUnavailable"))
@@ -58,23 +58,23 @@ extension Clients {
     }
 
     /// Executes a write after a span, by the end of which its client must have given up.
-    func postpone(_ pending: Pending, by span: Nanoseconds) {
+    func postpone(_ pending: PendingRequest, by span: Nanoseconds) {
         let write = LateWrite(
             region: pending.drawn.region,
             operation: pending.operation,
             state: .delayed
         )
-        self.keep(write, as: pending.id)
+        self.storeLateWrite(write, as: pending.id)
         self.schedule(.request, pending.id, after: span)
     }
 
     /// Replaces the fault of a region's endpoint.
-    func setEndpoint(of region: Int, to trouble: EndpointTrouble?) {
-        self.endpoints[region] = trouble
-        guard trouble != .silent, trouble != .holding else { return }
+    func setEndpoint(of region: Int, to fault: SimulatedEndpointFault?) {
+        self.endpoints[region] = fault
+        guard fault != .silent, fault != .holding else { return }
         for (number, write) in self.lateWrites.sorted(by: { $0.key < $1.key })
         where write.region == region {
-            if trouble == .refuse {
+            if fault == .reject {
                 self.lateWrites[number] = nil
             } else if write.state == .held {
                 self.lateWrites[number]?.state = .released
@@ -86,26 +86,26 @@ extension Clients {
     }
 
     /// Keeps a write until the silence of its region's endpoint ends.
-    func hold(_ operation: DynamoAPI.Operation, as number: UInt64, in region: Int) {
-        self.keep(LateWrite(region: region, operation: operation, state: .held), as: number)
+    func holdWrite(_ operation: DynamoAPI.Operation, as number: UInt64, in region: Int) {
+        self.storeLateWrite(LateWrite(region: region, operation: operation, state: .held), as: number)
     }
 
     /// Keeps a write whose client times out while a slow endpoint delays it.
     func keepIfDelayed(_ number: UInt64) {
         guard self.delayed.contains(number), let pending = self.pending[number] else { return }
         let region = pending.drawn.region
-        self.keep(
+        self.storeLateWrite(
             LateWrite(region: region, operation: pending.operation, state: .delayed),
             as: number
         )
     }
 
-    private func keep(_ write: LateWrite, as number: UInt64) {
+    private func storeLateWrite(_ write: LateWrite, as number: UInt64) {
         switch write.operation {
         case .write, .batchWriteItem, .transactWriteItems, .statement:
             if self.lateWrites.count < Self.lateWritesMax { self.lateWrites[number] = write }
         case .getItem, .batchGetItem, .transactGetItems, .query, .scan, .table, .stream, .load,
-            .answered, .searchVectors:
+            .immediate, .searchVectors:
             break
         }
     }
@@ -113,12 +113,12 @@ extension Clients {
     private func deliverLateWrite(_ number: UInt64) {
         guard let write = self.lateWrites.removeValue(forKey: number) else { return }
         switch self.endpoints[write.region] {
-        case .refuse, .errors: break
+        case .reject, .errors: break
         case .silent where write.state == .delayed: break
-        case .silent, .holding: self.hold(write.operation, as: number, in: write.region)
+        case .silent, .holding: self.holdWrite(write.operation, as: number, in: write.region)
         case .slow, nil:
             let machines = self.world.machines(in: write.region)
-            let isHealthy = machines.contains { $0.isAlive && $0.hearing != .byFew }
+            let isHealthy = machines.contains { $0.isAlive && $0.reachability != .byFew }
             if write.state == .released, !isHealthy {
                 self.lateWrites[number] = write
                 self.schedule(.request, number, after: Self.healthPollInterval)
@@ -142,7 +142,7 @@ extension Clients {
             if let stale { .staleRead(operation, id, stale) } else {
                 .operation(operation, .client(id))
             }
-        self.world.put(event, to: machine)
+        self.world.enqueue(event, to: machine)
         return true
     }
 }

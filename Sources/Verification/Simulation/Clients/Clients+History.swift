@@ -2,13 +2,13 @@ import GlobalReplication
 import History
 import Primitives
 
-/// Lines of the history, at the present time.
+/// Records history events at the current time.
 extension Clients {
-    /// An item is asked for, alone or as a part of a request.
+    /// Records the invocation of an operation on one item, alone or as part of a request.
     func recordInvocation(
         _ operation: OperationKind,
         of part: Part,
-        _ pending: Pending,
+        _ pending: PendingRequest,
         condition: WriteCondition = .none,
         isConsistent: Bool,
         transaction: UInt64? = nil
@@ -29,43 +29,43 @@ extension Clients {
         self.history!.append(.invoke(invocation))
     }
 
-    func recordSuccess(of id: UInt64, _ write: @autoclosure () -> Observed) {
+    func recordSuccess(of id: UInt64, _ write: @autoclosure () -> ObservedValue) {
         guard self.history != nil else { return }
         let completion = Completion(id: id, write: write(), time: self.world.now.nanoseconds)
         self.history!.append(.ok(completion))
     }
 
-    func recordRefusal(of id: UInt64, _ error: String, saw previous: Observed = .unknown) {
+    func recordRejection(of id: UInt64, _ error: String, saw previous: ObservedValue = .unknown) {
         guard let text = self.history?.names.text(error) else { return }
         let now = self.world.now.nanoseconds
-        self.history!.append(.fail(Refusal(id: id, error: text, previous: previous, time: now)))
+        self.history!.append(.fail(FailedOperation(id: id, error: text, previous: previous, time: now)))
     }
 
-    func recordDoubt(of id: UInt64, _ error: String) {
+    func recordUnknownOutcome(of id: UInt64, _ error: String) {
         guard let text = self.history?.names.text(error) else { return }
         let now = self.world.now.nanoseconds
-        self.history!.append(.info(Doubt(id: id, error: text, time: now)))
+        self.history!.append(.info(IndeterminateOperation(id: id, error: text, time: now)))
     }
 
     // MARK: Names, where there is a history
 
     func writeName(_ id: UInt64) -> WriteName {
-        self.history!.names.write(RequestForms.writeName(id))
+        self.history!.names.write(WorkloadRequestBuilder.writeName(id))
     }
 
     func keyName(text: [UInt8]) -> KeyName {
-        self.history!.names.key(text, table: RequestForms.tableBytes)
+        self.history!.names.key(text, table: WorkloadRequestBuilder.tableBytes)
     }
 
     func keyName(stored key: [UInt8]) -> KeyName {
-        self.keyName(text: self.forms.keyName(stored: key))
+        self.keyName(text: self.builder.keyName(stored: key))
     }
 
-    func observed(_ write: [UInt8]?) -> Observed {
+    func observed(_ write: [UInt8]?) -> ObservedValue {
         write.map { .write(self.history!.names.write($0)) } ?? .nothing
     }
 }
 
-extension HistoryStamp {
-    init(_ stamp: Stamp) { self.init(stamp.time, stamp.region.rank) }
+extension HistoryTimestamp {
+    init(_ timestamp: HybridTimestamp) { self.init(timestamp.time, timestamp.region.rank) }
 }

@@ -5,15 +5,14 @@ import NodeCore
 import Primitives
 import RaftGroups
 
-/// What time to live removes, as operations of the history: nobody asked for it, and whoever finds
-/// an item gone has to be told why.
+/// Records TTL deletes as history operations, so that the checkers can explain missing items.
 extension Clients {
-    /// Clients of sweeps have numbers from here on, one each.
+    /// The first client number for TTL deletes, each of which gets its own.
     static let firstSweeper: UInt32 = 1 << 24
 
     /// A sweep decided to delete what it found expired; returns the operation's number.
-    func beginSweep(_ sweep: SweepRecord, in region: RegionID) -> UInt64 {
-        let number = self.takeNumber()
+    func recordTTLDelete(_ sweep: SweepRecord, in region: RegionID) -> UInt64 {
+        let number = self.nextOperationID()
         guard self.history != nil else { return number }
         let key = self.keyName(stored: sweep.key.bytes)
         let found = self.observed(sweep.write).name
@@ -31,9 +30,9 @@ extension Clients {
         return number
     }
 
-    /// It is known to have happened.
-    func endSweep(_ number: UInt64, _ stamp: Stamp) {
+    /// Records that a TTL delete took effect.
+    func completeTTLDelete(_ number: UInt64, _ timestamp: HybridTimestamp) {
         let now = self.world.now.nanoseconds
-        self.history?.append(.ok(Completion(id: number, stamp: HistoryStamp(stamp), time: now)))
+        self.history?.append(.ok(Completion(id: number, timestamp: HistoryTimestamp(timestamp), time: now)))
     }
 }

@@ -6,36 +6,37 @@ import NodeCore
 import PartitionStore
 import Primitives
 
-/// Transactions on the items that clients write and read otherwise, too: each part is an operation
-/// of the history, and names the first of them.
+/// Transactions on the clients' regular items.
+///
+/// Each action is a history operation that refers to the transaction's first one.
 extension Clients {
-    // MARK: Asking
+    // MARK: Requests
 
-    func transaction(_ parts: [Part], in region: Int) -> DynamoAPI.Operation {
+    func transactWrite(_ parts: [Part], in region: Int) -> DynamoAPI.Operation {
         let actions = parts.map { part -> ItemWrite in
-            let key = self.forms.keys[part.key]
+            let key = self.builder.keys[part.key]
             let action: ItemWrite.Action =
                 switch part.intent?.action {
                 case .put, nil: .put(self.item(of: part))
                 case .delete: .delete(key: key)
                 case .check: .check(key: key)
                 }
-            let write = ItemWrite(table: RequestForms.table, action: action)
+            let write = ItemWrite(table: WorkloadRequestBuilder.table, action: action)
             guard part.isGuarded else { return write }
-            return write.demanding(self.seen[region][part.key].map { self.text(of: $0) })
+            return write.conditional(on: self.seen[region][part.key].map { self.text(of: $0) })
         }
         return .transactWriteItems(TransactWriteItemsRequest(actions: actions))
     }
 
-    func look(at keys: [Int]) -> DynamoAPI.Operation {
+    func transactGet(keys: [Int]) -> DynamoAPI.Operation {
         .transactGetItems(
             TransactGetItemsRequest(
-                gets: keys.map { TransactGet(table: RequestForms.table, key: self.forms.keys[$0]) }
+                gets: keys.map { TransactGet(table: WorkloadRequestBuilder.table, key: self.builder.keys[$0]) }
             )
         )
     }
 
-    func recordTransaction(_ pending: Pending) {
+    func recordTransaction(_ pending: PendingRequest) {
         for part in pending.parts {
             var condition = WriteCondition.none
             if part.isWrite, part.isGuarded {
@@ -53,22 +54,22 @@ extension Clients {
         }
     }
 
-    // MARK: Answers
+    // MARK: Responses
 
-    func finishTransaction(_ pending: Pending, _ notes: [VersionNote]) {
+    func finishTransaction(_ pending: PendingRequest, _ notes: [ItemVersionInfo]) {
         guard self.history != nil else { return }
         for (part, note) in zip(pending.parts, notes) {
             var completion = Completion(id: part.id, time: self.world.now.nanoseconds)
             if part.isWrite {
                 completion.write = .write(self.writeName(part.id))
                 completion.previous = self.observed(note.previousWrite)
-                completion.stamp = note.stamp.map { HistoryStamp($0) }
+                completion.timestamp = note.timestamp.map { HistoryTimestamp($0) }
             } else {
-                // What a check saw is what would have been replaced.
+                // A condition check reports the version that it saw as the previous version.
                 let isCheck = part.intent != nil
-                let stamp = isCheck ? note.previousStamp : note.stamp
+                let timestamp = isCheck ? note.previousTimestamp : note.timestamp
                 completion.write = self.observed(isCheck ? note.previousWrite : note.write)
-                completion.stamp = stamp.map { HistoryStamp($0) }
+                completion.timestamp = timestamp.map { HistoryTimestamp($0) }
             }
             self.seen[pending.drawn.region][part.key] =
                 part.isDelete ? nil : completion.write.name
@@ -76,24 +77,24 @@ extension Clients {
         }
     }
 
-    func cancelTransaction(_ pending: Pending, _ reasons: [CancellationReason]) {
+    func cancelTransaction(_ pending: PendingRequest, _ reasons: [CancellationReason]) {
         guard self.history != nil else { return }
-        for (place, part) in pending.parts.enumerated() {
-            let reason = reasons.indices ~= place ? reasons[place] : .none
+        for (index, part) in pending.parts.enumerated() {
+            let reason = reasons.indices ~= index ? reasons[index] : .none
             if reason.code == .conditionalCheckFailed {
-                self.conditionFailed(part, in: pending.drawn.region, reason.note)
+                self.recordConditionFailure(part, in: pending.drawn.region, reason.version)
             } else {
-                self.recordRefusal(of: part.id, "TransactionCanceledException")
+                self.recordRejection(of: part.id, "TransactionCanceledException")
             }
         }
     }
 }
 
 extension Clients.Part {
-    /// Of a transaction's actions, all but a check.
+    /// Whether this is a transaction's put or delete.
     var isWrite: Bool { self.intent.map { $0.action != .check } ?? false }
 
-    /// A check always rests on what was seen.
+    /// Whether the action is conditional on the last version seen, as a check always is.
     var isGuarded: Bool {
         guard let intent = self.intent else { return false }
         return intent.isGuarded || intent.action == .check

@@ -5,13 +5,12 @@ import NodeCore
 import PartitionStore
 import Primitives
 
-/// The clients of every region, the gateway they go through, and what they were told.
+/// The simulated clients of every region, with their gateway and their history.
 ///
-/// An open loop: operations come at their rate, whatever became of those before. Each region has so
-/// many clients that ask one thing at a time; when all are waiting, an operation is dropped and
-/// counted, as a client program with a bounded pool does. The gateway sends a request to the
-/// region's nodes in turn, leaves out those that do not answer its checks, and never sends a
-/// request twice.
+/// The load is an open loop: operations arrive at a fixed mean rate, regardless of earlier
+/// outcomes. Each region has a pool of clients with one request each. If all are busy, the
+/// operation is dropped and counted. The gateway sends requests to the region's nodes round-robin,
+/// skips nodes that fail its health checks, and never sends a request twice.
 final class Clients {
     private struct Client {
         var number: UInt32
@@ -19,10 +18,10 @@ final class Clients {
     }
 
     /// A request in flight; a class, because an operation is expensive to copy.
-    final class Pending {
+    final class PendingRequest {
         let id: UInt64
         let client: Int
-        let drawn: DrawnOperation
+        let drawn: GeneratedOperation
         let attempt: Int
         let operation: DynamoAPI.Operation
         /// The items of a batch.
@@ -31,7 +30,7 @@ final class Clients {
         init(
             id: UInt64,
             client: Int,
-            drawn: DrawnOperation,
+            drawn: GeneratedOperation,
             attempt: Int,
             operation: DynamoAPI.Operation,
             parts: [Part] = []
@@ -45,10 +44,10 @@ final class Clients {
         }
 
         /// Returns a copy whose retry sends the remainder of a batch, query or scan.
-        func continued(with rest: WideOperation, attempt: Int) -> Pending {
+        func continued(with rest: MultiItemOperation, attempt: Int) -> PendingRequest {
             var drawn = self.drawn
             drawn.kind = .wide(rest)
-            return Pending(
+            return PendingRequest(
                 id: self.id,
                 client: self.client,
                 drawn: drawn,
@@ -60,10 +59,10 @@ final class Clients {
     }
 
     struct Counts {
-        var asked: UInt64 = 0
+        var sent: UInt64 = 0
         var succeeded: UInt64 = 0
         var throttled: UInt64 = 0
-        /// Writes to a strong table that met another region's.
+        /// MRSC writes that conflicted with another region's write.
         var conflicts: UInt64 = 0
         var unknown: UInt64 = 0
         var dropped: UInt64 = 0
@@ -73,61 +72,61 @@ final class Clients {
 
     let world: World
     let plan: WorkloadPlan
-    let forms: RequestForms
-    @exclusivity(unchecked) var source: WorkloadSource
+    let builder: WorkloadRequestBuilder
+    @exclusivity(unchecked) var source: WorkloadGenerator
     @exclusivity(unchecked) private var random: SplitMix64
     @exclusivity(unchecked) private var clients: [[Client]]
-    @exclusivity(unchecked) private(set) var pending: [UInt64: Pending] = [:]
-    /// Requests by deadline: all have the same patience, so the oldest is due first.
+    @exclusivity(unchecked) private(set) var pending: [UInt64: PendingRequest] = [:]
+    /// The request deadlines, which are in order because all requests have the same timeout.
     @exclusivity(unchecked) private var deadlines: [(at: Instant, id: UInt64)] = []
     @exclusivity(unchecked) private var deadlineHead = 0
-    /// Requests that are asked again after a pause.
-    private var retries: [Pending] = []
+    /// Requests that will be retried after a pause.
+    private var retries: [PendingRequest] = []
     @exclusivity(unchecked) private var nextRequest: UInt64 = 1
-    /// What each region's clients saw last of a key.
+    /// The last version of each key that each region's clients saw.
     @exclusivity(unchecked) var seen: [[WriteName?]]
-    /// Who waits for the answer to what an operator asked for.
-    @exclusivity(unchecked) private var orders: [UInt64: (Answer) -> Void] = [:]
+    /// The completion handlers of admin requests, by request number.
+    @exclusivity(unchecked) private var adminCallbacks: [UInt64: (OperationOutcome) -> Void] = [:]
     @exclusivity(unchecked) private(set) var counts = Counts()
-    /// What was asked and answered, unless nobody wants to know.
+    /// The recorded history, or nil if recording is off.
     @exclusivity(unchecked) var history: History?
     private let keyNames: [KeyName]
-    @exclusivity(unchecked) private(set) var isAsking = false
+    @exclusivity(unchecked) private(set) var isSending = false
     @exclusivity(unchecked) private var beganAt: Instant?
-    /// All is healed and at rest: every query must be answered.
-    @exclusivity(unchecked) var isSurveying = false
-    /// Something no client may ever be told.
-    @exclusivity(unchecked) private(set) var outrages: [String] = []
-    /// A fault takes some region its permission.
+    /// Whether the final queries are running, all of which must succeed.
+    @exclusivity(unchecked) var isRunningFinalQueries = false
+    /// Descriptions of responses that a client must never get.
+    @exclusivity(unchecked) private(set) var violations: [String] = []
+    /// Whether a fault revokes some region's replication permission.
     var mayBeDenied = false
-    /// How each region's endpoint fails; nil where it is well.
-    @exclusivity(unchecked) var endpoints: [EndpointTrouble?]
-    /// The table is a strong one.
+    /// The fault of each region's endpoint, or nil if it is healthy.
+    @exclusivity(unchecked) var endpoints: [SimulatedEndpointFault?]
+    /// Whether the table is an MRSC table.
     @exclusivity(unchecked) var isStrong = false
-    /// Regions that may have left it.
+    /// The regions that may have left the table.
     @exclusivity(unchecked) var leaving: [Int] = []
-    /// Takes those requests that go through a cache.
-    @exclusivity(unchecked) var detour: ((Pending) -> Bool)?
-    /// Nil where clients ask regions themselves.
-    @exclusivity(unchecked) var routes: RouteStage?
+    /// Routes a request through a cache, and returns whether it did.
+    @exclusivity(unchecked) var cacheInterceptor: ((PendingRequest) -> Bool)?
+    /// The global endpoint, or nil if clients call regions directly.
+    @exclusivity(unchecked) var routes: SimulatedGlobalEndpoint?
     /// Nil until a request fault begins.
-    @exclusivity(unchecked) var rules: RequestRules?
+    @exclusivity(unchecked) var rules: RequestFaultInjector?
     /// Requests that a slow endpoint is delaying.
     @exclusivity(unchecked) var delayed: Set<UInt64> = []
     /// Writes that an endpoint will deliver although their clients get no response, by number.
     var lateWrites: [UInt64: LateWrite] = [:]
     /// When each region last served a request, for liveness.
     @exclusivity(unchecked) private(set) var servedAt: [Instant]
-    /// When each last served either by the log of a strong table.
+    /// When each region last served a write and a read through an MRSC table's log.
     @exclusivity(unchecked) private var sharedAt: [(write: Instant, read: Instant)]
-    /// The second at which what a write leaves expires, by the write's number.
+    /// The TTL of each write's item in epoch seconds, by write number.
     @exclusivity(unchecked) private(set) var expiries: [UInt64: Int] = [:]
 
     init(_ world: World, _ plan: WorkloadPlan, seed: UInt64, history: consuming History?) {
         self.world = world
         self.plan = plan
-        self.forms = RequestForms(keys: plan.keys, padding: plan.padding, plan.table)
-        self.source = WorkloadSource(plan, seed: seed)
+        self.builder = WorkloadRequestBuilder(keys: plan.keys, padding: plan.padding, plan.table)
+        self.source = WorkloadGenerator(plan, seed: seed)
         self.random = SplitMix64(seed: seed ^ 0x6A7E_3A7E)
         let regions = world.plan.regions.count
         var number: UInt32 = 0
@@ -140,11 +139,11 @@ final class Clients {
         self.seen = (0..<regions).map { _ in [WriteName?](repeating: nil, count: plan.keys) }
         self.servedAt = [Instant](repeating: .zero, count: regions)
         self.sharedAt = (0..<regions).map { _ in (.zero, .zero) }
-        self.endpoints = [EndpointTrouble?](repeating: nil, count: regions)
+        self.endpoints = [SimulatedEndpointFault?](repeating: nil, count: regions)
         var history = history
-        let forms = self.forms
+        let forms = self.builder
         self.keyNames = (0..<plan.keys).map { key in
-            history?.names.key(forms.historyKey(key), table: RequestForms.tableBytes)
+            history?.names.key(forms.historyKey(key), table: WorkloadRequestBuilder.tableBytes)
                 ?? KeyName(UInt32(key))
         }
         self.history = history
@@ -153,120 +152,120 @@ final class Clients {
     func keyName(_ number: Int) -> KeyName { self.keyNames[number] }
 
     /// The client's number in the history.
-    func number(of pending: Pending) -> UInt32 {
+    func number(of pending: PendingRequest) -> UInt32 {
         self.clients[pending.drawn.region][pending.client].number
     }
 
-    // MARK: Asking
+    // MARK: Requests
 
     func start() {
         self.beganAt = self.beganAt ?? self.world.now
-        self.isAsking = true
-        self.planArrival()
+        self.isSending = true
+        self.scheduleArrival()
     }
 
-    func stop() { self.isAsking = false }
+    func stop() { self.isSending = false }
 
-    private func planArrival() {
-        guard self.isAsking, !self.source.isExhausted else { return }
-        self.world.agenda.plan(.arrival, 0, at: self.world.now + self.source.pause())
+    private func scheduleArrival() {
+        guard self.isSending, !self.source.isExhausted else { return }
+        self.world.eventQueue.schedule(.arrival, 0, at: self.world.now + self.source.nextInterval())
     }
 
-    /// The time for the next operation of the open loop has come.
-    func arrival() {
-        guard self.isAsking else { return }
+    /// Starts the next operation of the open loop.
+    func handleArrival() {
+        guard self.isSending else { return }
         if var drawn = self.source.next() {
             let time = self.world.now.since(self.beganAt ?? self.world.now)
-            drawn.region = self.plan.asked(by: drawn.region, after: time)
+            drawn.region = self.plan.targetRegion(for: drawn.region, after: time)
             if let region = self.routes.map({ $0.region(for: drawn) }) ?? drawn.region {
                 drawn.region = region
-                self.offer(drawn)
+                self.assignToClient(drawn)
             }
         }
-        self.planArrival()
+        self.scheduleArrival()
     }
 
-    /// A read out of turn, and of a strong table a write, to learn whether a region serves.
-    func read(in region: Int) {
+    /// Tests whether a region serves by sending an extra read, plus a write for an MRSC table.
+    func sendLivenessProbe(in region: Int) {
         var drawn = self.plan.read(in: region)
-        // Strong reads of its own would be all the evidence in a history that has no others.
+        // Add no strong reads to a workload without any, where they would be the only evidence.
         if self.isStrong { drawn.kind = self.plan.mix.strongGet > 0 ? .strongGet : .eventualGet }
         for kind in self.isStrong ? [drawn.kind, .put] : [drawn.kind] {
             drawn.kind = kind
-            self.offer(drawn)
+            self.assignToClient(drawn)
         }
     }
 
-    private func offer(_ drawn: DrawnOperation) {
+    private func assignToClient(_ drawn: GeneratedOperation) {
         guard let free = self.clients[drawn.region].firstIndex(where: { !$0.isBusy }) else {
             self.counts.dropped += 1
             return
         }
         self.clients[drawn.region][free].isBusy = true
-        self.ask(drawn, client: free, attempt: 1)
+        self.sendRequest(drawn, client: free, attempt: 1)
     }
 
-    func ask(_ drawn: DrawnOperation, client: Int, attempt: Int) {
-        let id = self.takeNumber()
-        self.counts.asked += 1
-        let pending = self.request(drawn, id: id, client: client, attempt: attempt)
+    func sendRequest(_ drawn: GeneratedOperation, client: Int, attempt: Int) {
+        let id = self.nextOperationID()
+        self.counts.sent += 1
+        let pending = self.makeRequest(drawn, id: id, client: client, attempt: attempt)
         self.pending[id] = pending
-        self.world.trace.note(
-            self.world.now,
-            drawn.region,
+        self.world.trace.record(
+            at: self.world.now,
+            node: drawn.region,
             .asked,
-            id,
+            detail: id,
             text: "\(id) \(drawn.kind) k\(drawn.key) by client \(self.number(of: pending))"
         )
         let deadline = self.world.now + self.plan.timeout
         if self.deadlineHead == self.deadlines.count {
-            self.world.agenda.plan(.deadline, 0, at: deadline)
+            self.world.eventQueue.schedule(.deadline, 0, at: deadline)
         }
         self.deadlines.append((deadline, id))
-        let way = self.plan.wayMax > 0 ? self.random.below(self.plan.wayMax) : 0
-        guard way > 0 else { return self.dispatch(id) }
-        self.schedule(.request, id, after: way)
+        let latency = self.plan.latencyMax > 0 ? self.random.below(self.plan.latencyMax) : 0
+        guard latency > 0 else { return self.dispatch(id) }
+        self.schedule(.request, id, after: latency)
     }
 
-    /// Entries of the agenda carry 32 bits.
-    func schedule(_ kind: Agenda.Kind, _ id: UInt64, after span: Nanoseconds) {
-        self.world.agenda.plan(kind, Int(id & 0xFFFF_FFFF), at: self.world.now + span)
+    /// Schedules an event for a request, whose id is truncated to the queue's 32 bits.
+    func schedule(_ kind: SimulationEventQueue.Kind, _ id: UInt64, after span: Nanoseconds) {
+        self.world.eventQueue.schedule(kind, Int(id & 0xFFFF_FFFF), at: self.world.now + span)
     }
 
-    private func request(
-        _ drawn: DrawnOperation,
+    private func makeRequest(
+        _ drawn: GeneratedOperation,
         id: UInt64,
         client: Int,
         attempt: Int
-    ) -> Pending {
+    ) -> PendingRequest {
         if case .wide(let wide) = drawn.kind {
-            return self.wideRequest(wide, drawn, id: id, client: client, attempt: attempt)
+            return self.multiItemRequest(wide, drawn, id: id, client: client, attempt: attempt)
         }
-        let write = drawn.kind.isGet && !drawn.isStatement ? [] : RequestForms.writeName(id)
+        let write = drawn.kind.isGet && !drawn.isStatement ? [] : WorkloadRequestBuilder.writeName(id)
         var condition = WriteCondition.none
         let operation: DynamoAPI.Operation
         let attributes = self.attributes(of: id, isUpdate: drawn.kind == .update)
         switch drawn.kind {
         case _ where drawn.isStatement:
-            (operation, condition) = self.forms.statement(drawn, write, attributes)
-        case .put: operation = .write(self.forms.put(drawn.key, write, attributes))
-        case .update: operation = .write(self.forms.update(drawn.key, write, attributes))
+            (operation, condition) = self.builder.statement(drawn, write, attributes)
+        case .put: operation = .write(self.builder.put(drawn.key, write, attributes))
+        case .update: operation = .write(self.builder.update(drawn.key, write, attributes))
         case .conditionalPut:
             let previous = drawn.wantsAbsence ? nil : self.seen[drawn.region][drawn.key]
             condition = previous.map { .previous($0) } ?? .exists(false)
             let text = previous.map { self.text(of: $0) }
-            operation = .write(self.forms.put(drawn.key, write, attributes).demanding(text))
-        case .delete: operation = .write(self.forms.delete(drawn.key))
-        case .strongGet: operation = .getItem(self.forms.get(drawn.key, isConsistent: true))
-        case .eventualGet: operation = .getItem(self.forms.get(drawn.key, isConsistent: false))
+            operation = .write(self.builder.put(drawn.key, write, attributes).conditional(on: text))
+        case .delete: operation = .write(self.builder.delete(drawn.key))
+        case .strongGet: operation = .getItem(self.builder.get(drawn.key, isConsistent: true))
+        case .eventualGet: operation = .getItem(self.builder.get(drawn.key, isConsistent: false))
         case .wide: preconditionFailure("asked for otherwise")
         }
-        let pending = Pending(
+        let pending = PendingRequest(
             id: id,
             client: client,
             drawn: drawn,
             attempt: attempt,
-            operation: self.history == nil ? operation : operation.tellingVersions()
+            operation: self.history == nil ? operation : operation.reportingVersions()
         )
         self.recordInvocation(
             drawn.kind.historyKind,
@@ -278,7 +277,7 @@ final class Clients {
         return pending
     }
 
-    /// What a write sets for indexes and the time to live.
+    /// Returns a write's index and TTL attributes.
     func attributes(of id: UInt64, isUpdate: Bool) -> WriteAttributes {
         let attributes = WriteAttributes(
             self.plan.table,
@@ -291,17 +290,17 @@ final class Clients {
     }
 
     func text(of write: WriteName) -> [UInt8] {
-        self.history?.names.bytes(of: write) ?? RequestForms.writeName(UInt64(write.number))
+        self.history?.names.bytes(of: write) ?? WorkloadRequestBuilder.writeName(UInt64(write.number))
     }
 
     // MARK: Gateway
 
-    /// The process that had requests died: nobody knows what became of them.
-    func lost(_ machine: Machine) {
+    /// Completes a dead process's requests with unknown outcomes.
+    func failRequests(on machine: Machine) {
         let requests = machine.requests
         machine.requests = []
         for number in requests {
-            if let done = self.orders.removeValue(forKey: number) {
+            if let done = self.adminCallbacks.removeValue(forKey: number) {
                 done(.failure(.internalServer))
             } else {
                 self.finish(number, .unknown("ConnectionLost"))
@@ -312,45 +311,45 @@ final class Clients {
     // MARK: Outcomes
 
     enum Outcome {
-        case success(OperationResponse, VersionNote?)
-        case conditionFailed(VersionNote?)
+        case success(OperationResponse, ItemVersionInfo?)
+        case conditionFailed(ItemVersionInfo?)
         case refused(String)
         case unknown(String)
-        /// A transaction, with a reason for each action.
+        /// A cancelled transaction, with a reason for each action.
         case cancelled([CancellationReason])
     }
 
-    func answered(_ id: RequestID, by machine: Machine, _ answer: Answer) {
+    func handleResponse(_ id: RequestID, by machine: Machine, _ reply: OperationOutcome) {
         let number = id.number
-        if let place = machine.requests.firstIndex(of: number) {
-            machine.requests.remove(at: place)
+        if let index = machine.requests.firstIndex(of: number) {
+            machine.requests.remove(at: index)
         }
-        if !self.orders.isEmpty, let done = self.orders.removeValue(forKey: number) {
-            return done(answer)
+        if !self.adminCallbacks.isEmpty, let done = self.adminCallbacks.removeValue(forKey: number) {
+            return done(reply)
         }
-        self.answered(number, answer)
+        self.handleResponse(number, reply)
     }
 
-    func answered(_ number: UInt64, _ answer: Answer) {
-        switch answer {
+    func handleResponse(_ number: UInt64, _ reply: OperationOutcome) {
+        switch reply {
         case .success(let response, let note): self.finish(number, .success(response, note))
         case .failure(let error):
-            // A client that has gone is told nothing.
+            // The client may have timed out already.
             guard let pending = self.pending[number] else { return }
             self.finish(number, self.outcome(of: error, to: pending))
         case .relayed, .notLeader: self.finish(number, .unknown("InternalServerError"))
         }
     }
 
-    private func outcome(of error: ServiceError, to pending: Pending) -> Outcome {
+    private func outcome(of error: ServiceError, to pending: PendingRequest) -> Outcome {
         if error.throttling != nil { self.counts.throttled += 1 }
-        // An index that comes and goes may be refused.
-        if pending.drawn.kind.readsPassingIndex, error.kind.status == 400 {
+        // A read of an index that is created or dropped during the run may be rejected.
+        if pending.drawn.kind.readsTransientIndex, error.kind.status == 400 {
             return .refused("\(error.kind)")
         }
         switch error.kind {
-        case .conditionalCheckFailed: return .conditionFailed(error.note)
-        case .duplicateItem where pending.drawn.isStatement: return .conditionFailed(error.note)
+        case .conditionalCheckFailed: return .conditionFailed(error.version)
+        case .duplicateItem where pending.drawn.isStatement: return .conditionFailed(error.version)
         case .internalServer: return .unknown("InternalServerError")
         case .throttling: return .refused("ThrottlingException")
         case .transactionCancelled: return .cancelled(error.reasons)
@@ -362,7 +361,7 @@ final class Clients {
             return .refused(Self.conflict)
         case .resourceNotFound:
             if !self.leaving.contains(pending.drawn.region) {
-                self.outrage("a request to an active table was rejected: \(error.message)")
+                self.reportViolation("a request to an active table was rejected: \(error.message)")
             }
             return .refused("ResourceNotFoundException")
         case .validation, .duplicateItem, .resourceInUse, .backupTableNotFound,
@@ -373,17 +372,17 @@ final class Clients {
             .accessDenied, .unrecognizedClient, .missingAuthenticationToken, .incompleteSignature,
             .serviceUnavailable, .expiredIterator, .trimmedDataAccess, .triggerNotFound,
             .invalidTrigger, .triggerExists:
-            self.outrage("a valid request was rejected: \(error.kind): \(error.message)")
+            self.reportViolation("a valid request was rejected: \(error.kind): \(error.message)")
             return .refused("\(error.kind)")
         }
     }
 
-    func outrage(_ text: String) {
-        if self.outrages.count < 10 { self.outrages.append(text) }
+    func reportViolation(_ text: String) {
+        if self.violations.count < 10 { self.violations.append(text) }
     }
 
-    /// A time-out, looked at in the order of the requests.
-    func deadlineDue() {
+    /// Times out the requests whose deadlines have passed, oldest first.
+    func expireRequests() {
         while self.deadlineHead < self.deadlines.count {
             let next = self.deadlines[self.deadlineHead]
             if self.pending[next.id] == nil {
@@ -400,7 +399,7 @@ final class Clients {
             self.deadlines.removeAll(keepingCapacity: true)
             self.deadlineHead = 0
         } else {
-            self.world.agenda.plan(.deadline, 0, at: self.deadlines[self.deadlineHead].at)
+            self.world.eventQueue.schedule(.deadline, 0, at: self.deadlines[self.deadlineHead].at)
         }
     }
 
@@ -412,11 +411,11 @@ final class Clients {
         }
         guard let pending = self.pending.removeValue(forKey: number) else { return }
         let now = self.world.now
-        self.world.trace.note(
-            now,
-            pending.drawn.region,
+        self.world.trace.record(
+            at: now,
+            node: pending.drawn.region,
             .answered,
-            number,
+            detail: number,
             text: "\(number) \(outcome)"
         )
         self.count(outcome, of: pending.drawn)
@@ -424,33 +423,36 @@ final class Clients {
             return self.finish(pending, wide, outcome)
         }
         switch outcome {
-        case .success(let response, let note): self.succeeded(pending, response, note)
+        case .success(let response, let note): self.recordCompletion(of: pending, response: response, note: note)
         case .conditionFailed(let note):
             let part = Part(id: number, key: pending.drawn.key)
-            self.conditionFailed(part, in: pending.drawn.region, note)
+            self.recordConditionFailure(part, in: pending.drawn.region, note)
         case .cancelled: preconditionFailure("no transaction")
         case .refused(let error):
-            self.recordRefusal(of: number, error)
-            return self.release(pending, mayRetry: true)
+            self.recordRejection(of: number, error)
+            return self.retryOrRelease(pending, mayRetry: true)
         case .unknown(let error):
-            self.recordDoubt(of: number, error)
-            return self.release(pending, mayRetry: true)
+            self.recordUnknownOutcome(of: number, error)
+            return self.retryOrRelease(pending, mayRetry: true)
         }
-        self.release(pending, mayRetry: false)
+        self.retryOrRelease(pending, mayRetry: false)
     }
 
-    private func count(_ outcome: Outcome, of drawn: DrawnOperation) {
+    private func count(_ outcome: Outcome, of drawn: GeneratedOperation) {
         switch outcome {
         case .success:
             self.counts.succeeded += 1
-            self.served(drawn)
+            self.recordServed(drawn)
         case .conditionFailed, .cancelled, .refused: break
         case .unknown: self.counts.unknown += 1
         }
     }
 
-    /// A region of a strong table serves if it writes and reads strongly; the rest it does alone.
-    private func served(_ drawn: DrawnOperation) {
+    /// Records that a region served a request.
+    ///
+    /// An MRSC region must serve both writes and strong reads, since the rest needs no other
+    /// region.
+    private func recordServed(_ drawn: GeneratedOperation) {
         let (region, now) = (drawn.region, self.world.now)
         guard self.isStrong else { return self.servedAt[region] = now }
         switch drawn.kind {
@@ -462,60 +464,60 @@ final class Clients {
         self.servedAt[region] = min(self.sharedAt[region].write, self.sharedAt[region].read)
     }
 
-    /// The client is free, or tries again as an SDK does: after a pause that doubles.
-    func release(_ pending: Pending, mayRetry: Bool) {
-        let most = self.isSurveying ? Self.attemptsMax : self.plan.attemptsMax
-        guard mayRetry, pending.attempt < most, self.isAsking || self.isSurveying else {
+    /// Frees the client, or retries with exponential backoff as an SDK does.
+    func retryOrRelease(_ pending: PendingRequest, mayRetry: Bool) {
+        let most = self.isRunningFinalQueries ? Self.attemptsMax : self.plan.attemptsMax
+        guard mayRetry, pending.attempt < most, self.isSending || self.isRunningFinalQueries else {
             self.clients[pending.drawn.region][pending.client].isBusy = false
             return
         }
-        self.askLater(pending, within: .milliseconds(50) << UInt64(pending.attempt - 1))
+        self.scheduleRetry(pending, within: .milliseconds(50) << UInt64(pending.attempt - 1))
     }
 
-    func askLater(_ pending: Pending, within pause: Nanoseconds) {
+    func scheduleRetry(_ pending: PendingRequest, within pause: Nanoseconds) {
         self.retries.append(pending)
         self.schedule(.retry, pending.id, after: 1 + self.random.below(pause))
     }
 
-    func retryDue(_ number: UInt64) {
-        guard let place = self.retries.firstIndex(where: { $0.id == number }) else { return }
-        let pending = self.retries.remove(at: place)
-        self.ask(pending.drawn, client: pending.client, attempt: pending.attempt + 1)
+    func sendRetry(_ number: UInt64) {
+        guard let index = self.retries.firstIndex(where: { $0.id == number }) else { return }
+        let pending = self.retries.remove(at: index)
+        self.sendRequest(pending.drawn, client: pending.client, attempt: pending.attempt + 1)
     }
 
     var waitingCount: Int { self.pending.count + self.retries.count + self.lateWrites.count }
 
-    /// Whatever still waits stays open for ever.
+    /// Completes all pending requests with unknown outcomes.
     func abandonAll() {
-        self.isAsking = false
-        self.isSurveying = false
+        self.isSending = false
+        self.isRunningFinalQueries = false
         self.retries = []
         self.lateWrites = [:]
         let waiting = self.pending.keys.sorted()
         for number in waiting { self.finish(number, .unknown("Abandoned")) }
     }
 
-    /// A number for something that is no client's request and stands in the history.
-    func takeNumber() -> UInt64 {
+    /// Allocates an id for a request or another history operation.
+    func nextOperationID() -> UInt64 {
         self.nextRequest += 1
         return self.nextRequest - 1
     }
 
-    func unseed() -> UInt64 { self.source.unseed() ^ self.random.next() }
+    func randomFingerprint() -> UInt64 { self.source.randomFingerprint() ^ self.random.next() }
 
     // MARK: History
 
-    private func succeeded(
-        _ pending: Pending,
-        _ response: OperationResponse,
-        _ note: VersionNote?
+    private func recordCompletion(
+        of pending: PendingRequest,
+        response: OperationResponse,
+        note: ItemVersionInfo?
     ) {
         guard self.history != nil else { return }
         var completion = Completion(id: pending.id, time: self.world.now.nanoseconds)
-        completion.stamp = note?.stamp.map { HistoryStamp($0) }
+        completion.timestamp = note?.timestamp.map { HistoryTimestamp($0) }
         if pending.drawn.kind.isGet {
-            if case .getItem(let answer) = response {
-                completion.write = self.observed(answer.item?.writeID)
+            if case .getItem(let reply) = response {
+                completion.write = self.observed(reply.item?.writeID)
             } else if case .statement(.page(let page)) = response {
                 completion.write = self.observed(page.items.first?.writeID)
             }
@@ -530,30 +532,30 @@ final class Clients {
         self.history!.append(.ok(completion))
     }
 
-    func conditionFailed(_ part: Part, in region: Int, _ note: VersionNote?) {
+    func recordConditionFailure(_ part: Part, in region: Int, _ note: ItemVersionInfo?) {
         guard self.history != nil else { return }
         let previous = note.map { self.observed($0.previousWrite) }
         if let previous { self.seen[region][part.key] = previous.name }
-        self.recordRefusal(of: part.id, Refusal.conditionFailed, saw: previous ?? .unknown)
+        self.recordRejection(of: part.id, FailedOperation.conditionFailed, saw: previous ?? .unknown)
     }
 
     // MARK: Operators
 
-    /// Asks on behalf of whoever sets the cluster up; `done` hears the answer once.
-    func administer(
+    /// Sends an admin request to a node, and calls `done` once with the response.
+    func sendAdminRequest(
         _ operation: DynamoAPI.Operation,
         at machine: Machine,
-        _ done: @escaping (Answer) -> Void
+        _ done: @escaping (OperationOutcome) -> Void
     ) {
         guard machine.isAlive else { return done(.failure(.internalServer)) }
-        let number = self.takeNumber()
-        self.orders[number] = done
+        let number = self.nextOperationID()
+        self.adminCallbacks[number] = done
         machine.requests.append(number)
-        self.world.put(.operation(operation, .client(RequestID(number))), to: machine)
+        self.world.enqueue(.operation(operation, .client(RequestID(number))), to: machine)
     }
 }
 
-extension DrawnOperation.Kind {
+extension GeneratedOperation.Kind {
     var historyKind: OperationKind {
         switch self {
         case .put, .conditionalPut: .put

@@ -1,8 +1,8 @@
 import Primitives
 
-/// Scenarios that are a part of another.
+/// Reduced scenarios for shrinking.
 extension Scenario {
-    /// The scenario up to an earlier end of its faults.
+    /// Returns the scenario with a shorter fault phase.
     func shortened(to duration: Nanoseconds) -> Scenario {
         var smaller = self
         smaller.duration = duration
@@ -11,7 +11,7 @@ extension Scenario {
         return smaller
     }
 
-    /// A change that lets one of the faults pass sooner.
+    /// Returns a change that shortens one fault.
     static func shortening(fault index: Int) -> (inout Scenario) -> Void {
         { scenario in
             let lasts = scenario.faults[index].lasts
@@ -26,8 +26,8 @@ extension Scenario {
         let nodes = self.plan.regionOfNode
         smaller.plan.regions.remove(at: region)
         smaller.plan.spares.removeAll { $0.region == region }
-        for place in smaller.plan.spares.indices where smaller.plan.spares[place].region > region {
-            smaller.plan.spares[place].region -= 1
+        for index in smaller.plan.spares.indices where smaller.plan.spares[index].region > region {
+            smaller.plan.spares[index].region -= 1
         }
         smaller.plan.links.remove(at: region)
         for row in smaller.plan.links.indices { smaller.plan.links[row].remove(at: region) }
@@ -49,7 +49,7 @@ extension Scenario {
 }
 
 extension Fault {
-    /// The same in a cluster whose nodes and regions have other numbers; nil when it is gone.
+    /// Renumbers the fault's nodes and regions, or returns nil if one of them is gone.
     func mapped(node: (Int) -> Int?, region: (Int) -> Int?) -> Fault? {
         func pair(_ from: Int?, _ to: Int?) -> (Int, Int)? {
             if let from, let to { (from, to) } else { nil }
@@ -69,8 +69,8 @@ extension Fault {
         case .slowDisk(let one, let time): return node(one).map { .slowDisk(node: $0, time) }
         case .clock(let one, let setting): return node(one).map { .clock(node: $0, setting) }
         case .clockStep(let one, let by): return node(one).map { .clockStep(node: $0, by: by) }
-        case .bitRot(let one, let space, let place):
-            return node(one).map { .bitRot(node: $0, space: space, place: place) }
+        case .bitRot(let one, let space, let index):
+            return node(one).map { .bitRot(node: $0, space: space, place: index) }
         case .isolate(let one, let inbound, let outbound):
             return node(one).map { .isolate(node: $0, inbound: inbound, outbound: outbound) }
         case .regionCrash(let one): return region(one).map { .regionCrash(region: $0) }
@@ -78,8 +78,8 @@ extension Fault {
         case .deny(let one): return region(one).map { .deny(region: $0) }
         case .rejoin(let one): return region(one).map { .rejoin(region: $0) }
         case .ambush(let one): return region(one).map { .ambush(region: $0) }
-        case .cache(let one, let place, let trouble):
-            return region(one).map { .cache(region: $0, place: place, trouble) }
+        case .cache(let one, let index, let detail):
+            return region(one).map { .cache(region: $0, place: index, detail) }
         case .sleep, .reboot: return self
         case .targeted(let fault): return fault.mapped(region).map { .targeted($0) }
         case .onLeader(let one, let key, let fault):
@@ -88,8 +88,8 @@ extension Fault {
                 .onLeader(region: one, key: key, $0)
             }
         case .nodes(let change): return change.mapped(node).map { .nodes($0) }
-        case .endpoint(let one, let trouble):
-            return region(one).map { .endpoint(region: $0, trouble) }
+        case .endpoint(let one, let detail):
+            return region(one).map { .endpoint(region: $0, detail) }
         case .regionClock(let one, let by):
             return region(one).map { .regionClock(region: $0, by: by) }
         case .cut(let from, let to): return nodes(from, to).map { .cut(from: $0.0, to: $0.1) }

@@ -2,26 +2,25 @@ import Primitives
 
 /// Makes a failing scenario smaller, for as long as it fails in the same way.
 ///
-/// Delta debugging (Zeller and Hildebrandt, 2002). What costs most goes first: checks that cannot
-/// show the failure, then time, then faults, halves before quarters; keys, operations, regions and
-/// plainer settings follow. Operations and keys that are left out still take their draws, so that
-/// what stays is drawn as before.
+/// Uses delta debugging (Zeller and Hildebrandt, 2002), costliest parts first: irrelevant checks,
+/// then time, then faults, halves before quarters. Keys, operations, regions and settings follow.
+/// Removed operations and keys still consume their random draws, so the rest is unchanged.
 ///
-/// Smaller scenarios are thought of in batches, as many as run at a time, each as if those before
-/// it in the batch did not fail; so the outcome depends on how many that are, and on nothing else.
+/// Candidates run in parallel batches, each generated as if the earlier ones in its batch passed.
+/// The result therefore depends on the batch size and on nothing else.
 public struct Shrinker<Runner: TrialRunner> {
     public private(set) var scenario: Scenario
-    /// What the smallest scenario so far came to.
-    public private(set) var trial: Trial
+    /// The result of the smallest failing scenario so far.
+    public private(set) var trial: ShrinkTrial
     public private(set) var runs = 0
-    /// What is being tried, in a word.
+    /// The name of the current reduction.
     public private(set) var step = "checks"
-    /// How the last runs were watched.
+    /// The options of the latest runs.
     public private(set) var options: SimulationOptions
     private var runner: Runner
     private let signature: String
     private let runsMax: Int
-    /// Told after each batch of runs, and whether it brought something smaller.
+    /// Called after each batch, with whether it found a smaller scenario.
     private let progress: (Shrinker, _ isSmaller: Bool) -> Void
 
     /// - Returns: nil when the scenario does not fail.
@@ -45,24 +44,24 @@ public struct Shrinker<Runner: TrialRunner> {
     }
 
     public mutating func shrink() {
-        self.leaveOutChecks()
-        while self.mayGoOn {
+        self.removeChecks()
+        while self.canContinue {
             let before = self.scenario
             self.shortenTime()
-            self.leaveOutFaults()
-            self.leaveOutKeys()
-            self.leaveOutOperations()
-            self.leaveOutRegions()
+            self.removeFaults()
+            self.removeKeys()
+            self.removeOperations()
+            self.removeRegions()
             self.simplify()
             if self.scenario == before { break }
         }
     }
 
-    public var mayGoOn: Bool { self.runs < self.runsMax && !self.runner.isStopped }
+    public var canContinue: Bool { self.runs < self.runsMax && !self.runner.isStopped }
 
-    /// The first of some smaller scenarios that fails in the same way is kept; returns its place.
-    private mutating func keepFirst(of smaller: [Scenario]) -> Int? {
-        guard self.mayGoOn, !smaller.isEmpty else { return nil }
+    /// Keeps the first candidate that fails in the same way, and returns its index.
+    private mutating func keepFirstFailing(of smaller: [Scenario]) -> Int? {
+        guard self.canContinue, !smaller.isEmpty else { return nil }
         self.runs += smaller.count
         let signature = self.signature
         let found = self.runner.first(of: smaller, self.options) {
@@ -76,7 +75,7 @@ public struct Shrinker<Runner: TrialRunner> {
         return found?.place
     }
 
-    // MARK: Ways to try
+    // MARK: Strategies
 
     /// Removes as many elements as it can; `apply` gives a scenario those that are kept.
     private mutating func reduce<Element>(
@@ -88,7 +87,7 @@ public struct Shrinker<Runner: TrialRunner> {
         while size > 0 {
             var start = 0
             while start < kept.count {
-                let width = self.runner.width
+                let width = self.runner.parallelism
                 let starts = Array(stride(from: start, to: kept.count, by: size).prefix(width))
                 let fewer = starts.map { start in
                     Array(kept[..<start] + kept.dropFirst(start + size))
@@ -98,11 +97,11 @@ public struct Shrinker<Runner: TrialRunner> {
                     apply(&scenario, elements)
                     return scenario
                 }
-                let place = self.keepFirst(of: smaller)
-                guard self.mayGoOn || place != nil else { return }
-                if let place {
-                    kept = fewer[place]
-                    start += place * size
+                let index = self.keepFirstFailing(of: smaller)
+                guard self.canContinue || index != nil else { return }
+                if let index {
+                    kept = fewer[index]
+                    start += index * size
                 } else {
                     start += starts.count * size
                 }
@@ -114,23 +113,23 @@ public struct Shrinker<Runner: TrialRunner> {
     /// Makes each change that does not take the failure away.
     private mutating func tryEach(_ changes: [(inout Scenario) -> Void]) {
         var rest = changes[...]
-        while !rest.isEmpty, self.mayGoOn {
+        while !rest.isEmpty, self.canContinue {
             var smaller: [(scenario: Scenario, following: Int)] = []
-            for place in rest.indices where smaller.count < self.runner.width {
+            for index in rest.indices where smaller.count < self.runner.parallelism {
                 var changed = self.scenario
-                changes[place](&changed)
-                if changed != self.scenario { smaller.append((changed, place + 1)) }
+                changes[index](&changed)
+                if changed != self.scenario { smaller.append((changed, index + 1)) }
             }
             guard let last = smaller.last else { return }
-            let place = self.keepFirst(of: smaller.map(\.scenario))
-            rest = rest[(place.map { smaller[$0].following } ?? last.following)...]
+            let index = self.keepFirstFailing(of: smaller.map(\.scenario))
+            rest = rest[(index.map { smaller[$0].following } ?? last.following)...]
         }
     }
 
     // MARK: Steps
 
-    /// What cannot show this failure costs time in every run.
-    private mutating func leaveOutChecks() {
+    /// Disables the checks that cannot detect this failure, to speed up every run.
+    private mutating func removeChecks() {
         guard let failure = self.trial.failure else { return }
         let whole = self.options
         self.options.checks = failure.check.map { [$0] } ?? []
@@ -141,60 +140,60 @@ public struct Shrinker<Runner: TrialRunner> {
         }
         for endsWithFaults in [true, false] {
             self.options.endsWithFaults = endsWithFaults
-            if self.keepFirst(of: [self.scenario]) != nil { return }
+            if self.keepFirstFailing(of: [self.scenario]) != nil { return }
         }
         self.options = whole
     }
 
-    /// Looks for the least time that is enough; faults that would begin later go with the rest.
+    /// Finds the shortest duration that still fails, dropping faults that would begin later.
     private mutating func shortenTime() {
         self.step = "time"
         var enough = self.scenario.duration
         if self.trial.phase == "safety", let failure = self.trial.failure, failure.at > .zero {
             // Nothing after the failure matters.
             let whole = failure.at.since(self.trial.clientsBegan) + .milliseconds(1)
-            if whole < enough, self.keepFirst(of: [self.scenario.shortened(to: whole)]) != nil {
+            if whole < enough, self.keepFirstFailing(of: [self.scenario.shortened(to: whole)]) != nil {
                 enough = whole
             }
         }
         var tooShort: Nanoseconds = 0
-        while enough - tooShort > max(enough / 16, .milliseconds(20)), self.mayGoOn {
-            let parts = UInt64(self.runner.width + 1)
+        while enough - tooShort > max(enough / 16, .milliseconds(20)), self.canContinue {
+            let parts = UInt64(self.runner.parallelism + 1)
             let times = (1..<parts).map { tooShort + (enough - tooShort) / parts * $0 }
-            let place = self.keepFirst(of: times.map { self.scenario.shortened(to: $0) })
-            if let place {
-                enough = times[place]
-                if place > 0 { tooShort = times[place - 1] }
+            let index = self.keepFirstFailing(of: times.map { self.scenario.shortened(to: $0) })
+            if let index {
+                enough = times[index]
+                if index > 0 { tooShort = times[index - 1] }
             } else {
                 tooShort = times[times.count - 1]
             }
         }
     }
 
-    private mutating func leaveOutFaults() {
+    private mutating func removeFaults() {
         self.step = "faults"
         self.reduce(self.scenario.faults) { $0.faults = $1 }
         self.tryEach(self.scenario.faults.indices.prefix(40).map(Scenario.shortening))
     }
 
-    private mutating func leaveOutKeys() {
+    private mutating func removeKeys() {
         self.step = "keys"
         let all = self.scenario.workload.onlyKeys ?? Array(0..<self.scenario.workload.keys)
         self.reduce(all) { $0.workload.onlyKeys = $1 }
     }
 
-    private mutating func leaveOutOperations() {
+    private mutating func removeOperations() {
         self.step = "operations"
-        let all = self.scenario.askedOperations(of: self.trial.drawn)
+        let all = self.scenario.selectedOperations(of: self.trial.drawn)
         self.reduce(all) { $0.workload.onlyOperations = $1 }
     }
 
-    private mutating func leaveOutRegions() {
+    private mutating func removeRegions() {
         self.step = "regions"
         var region = self.scenario.plan.regions.count - 1
         while region >= 0, self.scenario.plan.regions.count > 1 {
             if let smaller = self.scenario.without(region: region) {
-                _ = self.keepFirst(of: [smaller])
+                _ = self.keepFirstFailing(of: [smaller])
             }
             region -= 1
         }
@@ -209,22 +208,22 @@ public struct Shrinker<Runner: TrialRunner> {
             { $0.plan.clockGrain = 1 },
             { $0.plan.replicationDelay = .none },
             { $0.plan.clocks = $0.plan.clocks.map { _ in .init() } },
-            { $0.workload.wayMax = 0 },
+            { $0.workload.latencyMax = 0 },
             { $0.workload.padding = 0 },
             { $0.workload.attemptsMax = 1 },
-            { $0.workload.wide = WidePlan() },
-            { $0.workload.wide.pageRecords = WidePlan().pageRecords },
+            { $0.workload.multiItem = MultiItemPlan() },
+            { $0.workload.multiItem.pageRecords = MultiItemPlan().pageRecords },
             { $0.workload.table.timeToLive = nil },
             { $0.churn = nil },
             { $0.churn?.operatorsPerRegion = 1 },
-            { $0.reshaping = nil },
+            { $0.repartitions = nil },
             { $0.capacity = nil },
             { $0.backups = nil },
             { $0.backups?.failedPercent = 0 },
             { $0.backups?.appendTime = 0 },
             { $0.caches = nil },
-            { $0.caches?.aroundPercent = 0 },
-            { $0.caches?.wayMax = 0 },
+            { $0.caches?.bypassPercent = 0 },
+            { $0.caches?.latencyMax = 0 },
             { $0.strong?.dissolvesAt = nil },
             { $0.strong?.rival = nil },
             { $0.disassociations = [] },

@@ -1,21 +1,21 @@
 import NodeCore
 import Primitives
 
-extension Swarm {
-    /// Only where it is asked for: all other seeds run as they did before there were denials.
-    static func addDenials(_ scenario: inout Scenario, _ given: Given) {
+extension ScenarioGenerator {
+    /// Adds replication denials only on request, so that other seeds are unaffected.
+    static func addReplicationDenials(_ scenario: inout Scenario, _ given: Overrides) {
         let regions = scenario.plan.regions.indices
         guard given.denies, regions.count > 1 else { return }
-        // Days may pass in them, and the permission is to come back in time.
+        // These faults can skip days, but the permission must return before it is lost permanently.
         scenario.faults.removeAll { [.sleep, .reboot].contains($0.fault.kind) }
-        var swarm = Swarm(seed: scenario.seed ^ 0xDE_41A1)
-        let gap = swarm.spread(.milliseconds(500), .seconds(10))
+        var swarm = ScenarioGenerator(seed: scenario.seed ^ 0xDE_41A1)
+        let gap = swarm.logUniform(.milliseconds(500), .seconds(10))
         var at = swarm.random.below(min(gap, scenario.duration / 2 + 1))
         for _ in 0..<200 where at < scenario.duration {
             let region = swarm.one(of: Array(regions))
             // Some end before a catalog has noted them.
-            let lasts = swarm.spread(.milliseconds(100), .seconds(10))
-            scenario.faults += Fault.denial(of: region, among: regions).map {
+            let lasts = swarm.logUniform(.milliseconds(100), .seconds(10))
+            scenario.faults += Fault.replicationDenial(of: region, among: regions).map {
                 PlannedFault(at: at, lasts: lasts, fault: $0)
             }
             at += 1 + swarm.random.below(2 * gap)
@@ -24,8 +24,8 @@ extension Swarm {
 }
 
 extension Fault {
-    /// All that `deny-replication` does.
-    public static func denial(of region: Int, among regions: Range<Int>) -> [Fault] {
+    /// Returns the faults that make up `deny-replication`.
+    public static func replicationDenial(of region: Int, among regions: Range<Int>) -> [Fault] {
         let others = regions.filter { $0 != region }
         return others.map { .pauseReplication(from: region, to: $0) }
             + others.map { .pauseReplication(from: $0, to: region) } + [.deny(region: region)]
@@ -37,15 +37,16 @@ extension Scenario {
 }
 
 extension World {
-    /// Whether a replica that was denied has left the clients' table: then regions never agree.
+    /// Whether a denied replica has left the clients' table, so that the regions never converge.
     ///
-    /// None has before its time can be up: who is missing then is for the checks to find.
+    /// Always false before the denial timeout can have elapsed, so the checks catch an early
+    /// removal.
     var hasLostReplica: Bool {
         guard self.now.since(Self.start) >= self.plan.time.span(of: .denial) else { return false }
         return self.machines.contains { machine in
             let tables = machine.process?.loop.node.status(now: self.uptime).tables ?? []
             return tables.contains {
-                $0.name == RequestForms.table && $0.replicas.count < self.plan.regions.count
+                $0.name == WorkloadRequestBuilder.table && $0.replicas.count < self.plan.regions.count
             }
         }
     }

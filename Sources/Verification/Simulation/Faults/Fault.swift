@@ -1,16 +1,18 @@
 public import Primitives
 
-/// Something that breaks, and what it breaks.
+/// An injected failure and its target.
 public enum Fault: Equatable, Sendable {
     /// The process dies; it starts again when the fault ends.
     case crash(node: Int)
-    /// The process dies with what was not synced, by the loss of power.
+    /// The machine loses power, and with it all unsynced data.
     case powerLoss(node: Int)
     case freeze(node: Int)
     /// The process dies and its disk is replaced by an empty one.
     case diskLoss(node: Int)
-    /// As ``diskLoss(node:)``, as soon as an operator's command would do it: while a majority of
-    /// whole copies is left of everything, other disks of the region may be new.
+    /// Like ``diskLoss(node:)``, but as soon as an operator's command would allow it.
+    ///
+    /// Other disks in the region may be new, as long as every group keeps a majority of in-sync
+    /// copies.
     case wipe(node: Int)
     /// All processes of a region die, those of its cache too.
     case regionCrash(region: Int)
@@ -20,12 +22,11 @@ public enum Fault: Equatable, Sendable {
     case isolate(node: Int, inbound: Bool, outbound: Bool)
     /// Nothing arrives from one region at another.
     case regionCut(from: Int, to: Int)
-    /// A region and all others do not hear each other.
+    /// A region is cut off from all others.
     case regionIsolate(region: Int)
-    /// What is on its way from one node to another waits.
+    /// Messages in flight from one node to another are held back.
     case stall(from: Int, to: Int)
-    /// What a node says, or what it is told, or both, waits until the fault ends: it is silent, and
-    /// no stream breaks.
+    /// A node's inbound or outbound messages are held until the fault ends, with connections open.
     case silence(node: Int, inbound: Bool, outbound: Bool)
     /// The connection from one node to another is reset.
     case reset(from: Int, to: Int)
@@ -37,33 +38,34 @@ public enum Fault: Equatable, Sendable {
     case clock(node: Int, ClusterPlan.ClockSetting)
     /// A wall clock jumps, and back when the fault ends.
     case clockStep(node: Int, by: Int64)
-    /// All wall clocks of a region are off by as much, and right again when the fault ends.
+    /// All wall clocks of a region get the same offset until the fault ends.
     case regionClock(region: Int, by: Int64)
     case slowDisk(node: Int, Nanoseconds)
     case fullDisk(node: Int)
     case brokenDisk(node: Int)
-    /// A record of a disk rots; found by its checksum when it is read, and the disk replaced.
+    /// A record is corrupted on disk, and the disk is replaced once a read fails its checksum.
     case bitRot(node: Int, space: UInt8, place: UInt64)
-    /// A region sends its changes to another no more.
+    /// A region stops sending its changes to another.
     case pauseReplication(from: Int, to: Int)
-    /// A region's replicas have no permission; pauses beside it stop their changes.
+    /// A region's replicas lose their permission; accompanying pauses stop their changes.
     case deny(region: Int)
     /// A region leaves the table and joins it again, with all its items.
     case rejoin(region: Int)
-    /// A region's endpoint fails its clients; its nodes are well.
-    case endpoint(region: Int, EndpointTrouble)
-    /// Nodes of a region die or fall silent at the very moments that matter: see ``Ambush``.
+    /// A region's endpoint fails while its nodes stay healthy.
+    case endpoint(region: Int, SimulatedEndpointFault)
+    /// A region's nodes crash or go silent at critical steps; see ``MessageTriggeredFaults``.
     case ambush(region: Int)
-    /// The machine sleeps so long: wall clocks go on meanwhile, and the monotonic one does not.
+    /// The machine sleeps, so wall clocks advance but the monotonic clock does not.
     case sleep(Nanoseconds)
     /// All processes end. When they start again wall clocks are later by `away`, and the monotonic
     /// one shows `uptime`.
     case reboot(away: Nanoseconds, uptime: Nanoseconds)
-    /// Nodes are added and removed, as soon as an operator would; when the fault ends, a removal
-    /// that is not through is taken back.
+    /// Nodes are added and removed as soon as that is safe.
+    ///
+    /// An unfinished removal is cancelled when the fault ends.
     case nodes(NodeChange)
     /// Something breaks at one node of a region's cache.
-    case cache(region: Int, place: Int, CacheTrouble)
+    case cache(region: Int, place: Int, CacheNodeFault)
     case targeted(TargetedFault)
     /// A fault in which the first node of a region trades places with the leader of a key there.
     ///
@@ -105,28 +107,28 @@ public enum Fault: Equatable, Sendable {
 }
 
 /// How an endpoint fails its clients.
-public enum EndpointTrouble: Equatable, Sendable {
-    case refuse, silent, errors
+public enum SimulatedEndpointFault: Equatable, Sendable {
+    case reject, silent, errors
     /// The endpoint is silent, and delivers the writes that it has received after the heal.
     case holding
-    /// Each request waits so long before it goes on.
+    /// Each request is delayed by this much.
     case slow(Nanoseconds)
 
     public static let names = ["refuse", "silent", "errors", "slow"]
 
     public var name: String {
         switch self {
-        case .refuse: "refuse"
+        case .reject: "refuse"
         case .silent, .holding: "silent"
         case .errors: "errors"
         case .slow: "slow"
         }
     }
 
-    /// Nil for a name that is none.
+    /// Returns nil for an unknown name.
     public init?(_ name: String, latency: Nanoseconds, deliversInFlight: Bool) {
         switch name {
-        case "refuse": self = .refuse
+        case "refuse": self = .reject
         case "silent": self = deliversInFlight ? .holding : .silent
         case "errors": self = .errors
         case "slow": self = .slow(latency)
@@ -173,16 +175,16 @@ public enum FaultKind: String, CaseIterable, Sendable {
         .request, .keyPause, .indexPause, .streamPause, .deliver,
     ]
 
-    /// Those that only wild seeds draw.
+    /// The kinds that only wild seeds draw.
     public static let wild: [FaultKind] = [.ambush, .sleep, .reboot]
 
     /// The kinds that are drawn only on request.
-    public static let asked: [FaultKind] = [.endpoint, .cache] + FaultKind.targeted
+    public static let optIn: [FaultKind] = [.endpoint, .cache] + FaultKind.targeted
 
-    /// Those that are drawn last, so that a seed without them runs as it did before there were any.
-    public static let late: [FaultKind] = [.wipe, .silence, .regionClock]
+    /// The kinds that are drawn last, so that they do not shift a seed's other draws.
+    public static let drawnLast: [FaultKind] = [.wipe, .silence, .regionClock]
 
-    /// What it does, in one line.
+    /// A one-line description.
     public var summary: String {
         switch self {
         case .crash: "processes crash and restart from their disks"
@@ -222,9 +224,9 @@ public enum FaultKind: String, CaseIterable, Sendable {
 
 /// A fault with its time.
 public struct PlannedFault: Equatable, Sendable {
-    /// After clients began.
+    /// The start time, relative to the start of the clients.
     public var at: Nanoseconds
-    /// How long it lasts; of those that are over at once, zero.
+    /// The duration, or zero for an instantaneous fault.
     public var lasts: Nanoseconds
     public var fault: Fault
 

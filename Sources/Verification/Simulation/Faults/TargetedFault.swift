@@ -69,7 +69,7 @@ public enum TargetedFault: Equatable, Sendable {
 public struct RequestFault: Equatable, Sendable {
     /// A request effect, or the shape of an endpoint fault.
     public var effect: String
-    /// Nil selects all regions, which then share the counters.
+    /// The selected region, or nil for all regions with shared counters.
     public var region: Int?
     public var operations: [String] = []
     /// The numbers of the selected keys; nil selects all.
@@ -77,7 +77,7 @@ public struct RequestFault: Equatable, Sendable {
     public var nth: UInt64?
     public var times: UInt64?
     public var sharePpm: UInt64?
-    /// Nil derives one from the scenario's seed.
+    /// The random seed, or nil to derive one from the scenario's seed.
     public var seed: UInt64?
     public var error: String?
     public var latencyUs: UInt64?

@@ -1,24 +1,24 @@
 import JSON
 import Primitives
 
-/// Nodes that an operator adds to a region and takes from it, in one layout.
+/// The nodes that an operator adds to and removes from a region in one layout change.
 public struct NodeChange: Equatable, Sendable {
-    /// What becomes of the nodes that are taken away.
-    public enum End: String, CaseIterable, Sendable {
+    /// How the removed nodes leave.
+    public enum RemovalMode: String, CaseIterable, Sendable {
         /// They serve until they hold nothing.
         case drained
-        /// They die for good, and are listed until no group counts on them.
+        /// The nodes die permanently, and stay listed until no group depends on them.
         case dead
-        /// They die for good, and are struck from the layout at once.
+        /// The nodes die permanently, and are removed from the layout at once.
         case gone
     }
 
-    /// Of ``ClusterPlan/spares``, by their numbers as nodes.
+    /// The node numbers of the ``ClusterPlan/spares`` to add.
     public var adding: [Int]
     public var removing: [Int]
-    public var end: End
+    public var end: RemovalMode
 
-    public init(adding: [Int] = [], removing: [Int] = [], end: End = .drained) {
+    public init(adding: [Int] = [], removing: [Int] = [], end: RemovalMode = .drained) {
         self.adding = adding
         self.removing = removing
         self.end = end
@@ -32,7 +32,7 @@ public struct NodeChange: Equatable, Sendable {
         return parts.joined(separator: ", ")
     }
 
-    /// The same among nodes with other numbers; nil when one of them is not there.
+    /// Renumbers the nodes, or returns nil if one of them is gone.
     func mapped(_ node: (Int) -> Int?) -> NodeChange? {
         let (adding, removing) = (self.adding.compactMap(node), self.removing.compactMap(node))
         guard adding.count + removing.count == self.adding.count + self.removing.count else {
@@ -51,7 +51,7 @@ public struct NodeChange: Equatable, Sendable {
 
     init(json: JSONValue, _ plan: ClusterPlan) throws(ScenarioError) {
         func nodes(_ name: String) -> [Int] { (json[name]?.array ?? []).map { $0.int ?? -1 } }
-        guard let end = End(rawValue: json["end"]?.string ?? End.drained.rawValue) else {
+        guard let end = RemovalMode(rawValue: json["end"]?.string ?? RemovalMode.drained.rawValue) else {
             throw ScenarioError("\"end\" must be drained, dead or gone")
         }
         self.init(adding: nodes("add"), removing: nodes("remove"), end: end)
@@ -66,7 +66,7 @@ extension ClusterPlan {
     public struct Spare: Equatable, Sendable {
         public var region: Int
         public var zone: String
-        /// Of the node whose places on the ring it takes; nil for its own.
+        /// The ring name of the node whose positions the spare takes over, or nil for its own.
         public var ringName: String?
 
         public init(region: Int, zone: String, ringName: String? = nil) {
@@ -89,7 +89,7 @@ extension ClusterPlan {
         }
     }
 
-    /// - Returns: its number as a node.
+    /// - Returns: The spare's node number.
     public mutating func add(_ spare: Spare) -> Int {
         self.spares.append(spare)
         self.clocks.append(ClockSetting())

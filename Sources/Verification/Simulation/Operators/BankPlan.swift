@@ -1,29 +1,28 @@
 public import Primitives
 
-/// Tellers of one region who move money between the accounts of two tables, each transfer a
-/// transaction, while clients ask of the other table.
+/// The settings of the bank workload, which runs transactional transfers beside the main load.
 public struct BankPlan: Equatable, Sendable {
-    /// What tellers do is drawn of this alone.
+    /// The seed for all of the tellers' choices.
     public var seed: UInt64
     /// The rank of the region that has the tables.
     public var region: Int
-    /// Places for accounts in each table; about half of them are open.
-    public var places: Int
+    /// The number of account slots in each table, about half of which are open.
+    public var slots: Int
     public var tellers: Int
-    /// Between two things that one teller does, on average.
+    /// The mean interval between one teller's steps.
     public var pause: Nanoseconds
 }
 
-extension Swarm {
-    /// In one seed of three; not where raw wall clocks lose newer writes, money with them.
+extension ScenarioGenerator {
+    /// Generates a bank for one seed in three, except with raw wall clocks, which can lose money.
     mutating func bank(_ requests: Requests, _ plan: ClusterPlan) -> BankPlan? {
         let isDrawn = self.random.chance(1, outOf: 3)
         let bank = BankPlan(
             seed: self.random.next(),
             region: self.region(plan),
-            places: Int(self.spread(4, 40)),
-            tellers: Int(self.spread(1, 16)),
-            pause: self.spread(5_000_000, 500_000_000)
+            slots: Int(self.logUniform(4, 40)),
+            tellers: Int(self.logUniform(1, 16)),
+            pause: self.logUniform(5_000_000, 500_000_000)
         )
         guard plan.isHybrid else { return nil }
         switch requests {
@@ -33,7 +32,7 @@ extension Swarm {
         }
     }
 
-    /// Of the clients of the first table, in one seed of three.
+    /// Returns the percentage of client transactions, which is nonzero for one seed in three.
     mutating func transactPercent(_ requests: Requests) -> UInt64 {
         let isDrawn = self.random.chance(1, outOf: 3)
         let percent: UInt64 = self.one(of: [5, 20, 60])
@@ -45,23 +44,23 @@ extension Swarm {
     }
 }
 
-/// What a teller does next.
+/// A teller's next action.
 enum TellerStep {
-    /// The places are numbers over both tables.
+    /// Transfers money between slots, which are numbered across both tables.
     case transfer(from: Int, to: Int, amount: Int)
     /// Closes an account and opens another with what was on it.
     case move(from: Int, to: Int)
     /// Reads every account at once.
     case audit
     /// A single write, without a transaction.
-    case greet(Int)
-    /// Leaves the key of the vault in one of the tables.
-    case putDown
-    case pickUp(inFirst: Bool)
+    case increment(Int)
+    /// Puts the lock item into one of the tables.
+    case acquireLock
+    case releaseLock(inFirst: Bool)
 }
 
 /// Draws the steps of one teller; each takes the same number of draws.
-struct TellerSource {
+struct TellerStepGenerator {
     private var random: SplitMix64
     private let plan: BankPlan
 
@@ -70,12 +69,12 @@ struct TellerSource {
         self.plan = plan
     }
 
-    mutating func pause() -> Nanoseconds { 1 + self.random.below(2 * self.plan.pause) }
+    mutating func nextInterval() -> Nanoseconds { 1 + self.random.below(2 * self.plan.pause) }
 
     mutating func number(below bound: Int) -> Int { self.random.number(below: bound) }
 
-    mutating func step() -> TellerStep {
-        let all = 2 * self.plan.places
+    mutating func nextStep() -> TellerStep {
+        let all = 2 * self.plan.slots
         let kind = self.random.below(14)
         let from = self.number(below: all)
         let to = (from + 1 + self.number(below: all - 1)) % all
@@ -83,9 +82,9 @@ struct TellerSource {
         switch kind {
         case 0...4: return .transfer(from: from, to: to, amount: amount)
         case 5: return .move(from: from, to: to)
-        case 6, 7: return .greet(from)
-        case 8, 9: return .putDown
-        case 10, 11: return .pickUp(inFirst: from % 2 == 0)
+        case 6, 7: return .increment(from)
+        case 8, 9: return .acquireLock
+        case 10, 11: return .releaseLock(inFirst: from % 2 == 0)
         default: return .audit
         }
     }

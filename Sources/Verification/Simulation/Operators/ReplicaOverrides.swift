@@ -3,12 +3,12 @@ import DynamoAPI
 import Placement
 import Primitives
 
-/// Adds replica settings to the requests of ``Churn``'s operators, and checks that they converge.
+/// Adds replica settings to the requests of ``TableChurnWorkload``, and checks that they converge.
 struct ReplicaOverrides {
     private var random: SplitMix64
     private let layout: ClusterLayout
 
-    init(_ plan: ChurnPlan, _ layout: ClusterLayout) {
+    init(_ plan: TableChurnPlan, _ layout: ClusterLayout) {
         self.random = SplitMix64(seed: ~plan.seed)
         self.layout = layout
     }
@@ -16,7 +16,7 @@ struct ReplicaOverrides {
     /// Adds keys, classes and read limits to a request that is sent to the region `own`.
     mutating func add(
         to operation: inout DynamoAPI.Operation,
-        _ step: ChurnStep,
+        _ step: TableChurnStep,
         from own: RegionID
     ) {
         if case .table(.create(var request)) = operation {
@@ -42,7 +42,7 @@ struct ReplicaOverrides {
                 settings.tableClass = isStandard ? .standard : .standardInfrequentAccess
             }
             if self.random.chance(1, outOf: 2) {
-                settings.reads = [ReplicaReads(index: nil, unitsMax: self.limit())]
+                settings.reads = [ReplicaReadCapacity(index: nil, unitsMax: self.limit())]
             }
             request.replicaSettings.append(settings)
         }

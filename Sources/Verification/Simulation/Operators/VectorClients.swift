@@ -15,7 +15,7 @@ final class VectorClients {
     private let world: World
     private let clients: Clients
     private var random: SplitMix64
-    private var isResting = false
+    private var isStopped = false
     private var inFlight = 0
     private var writes = 0
     private var isIndexAdded = false
@@ -40,15 +40,15 @@ final class VectorClients {
 
     func start() {
         self.world.after(1 + self.random.below(.milliseconds(20))) { [unowned self] in
-            guard !self.isResting else { return }
+            guard !self.isStopped else { return }
             if self.inFlight < Self.requestsMax { self.step() }
             self.start()
         }
     }
 
-    func rest() { self.isResting = true }
+    func stop() { self.isStopped = true }
 
-    func unseed() -> UInt64 { self.random.next() }
+    func randomFingerprint() -> UInt64 { self.random.next() }
 
     private func step() {
         let region = self.random.number(below: self.regions.count)
@@ -71,24 +71,24 @@ final class VectorClients {
     private func send(
         _ operation: DynamoAPI.Operation,
         to region: Int,
-        _ done: @escaping (Answer) -> Void
+        _ done: @escaping (OperationOutcome) -> Void
     ) {
         self.inFlight += 1
         let machine = self.random.one(of: self.world.machines(in: region))
-        self.clients.administer(operation, at: machine) { [unowned self] answer in
+        self.clients.sendAdminRequest(operation, at: machine) { [unowned self] response in
             self.inFlight -= 1
-            done(answer)
+            done(response)
         }
     }
 
-    private func rejectValidationError(_ answer: Answer) {
-        guard case .failure(let error) = answer, error.kind == .validation else { return }
+    private func rejectValidationError(_ response: OperationOutcome) {
+        guard case .failure(let error) = response, error.kind == .validation else { return }
         self.error = self.error ?? "a valid request on vectors was rejected: \(error.message)"
     }
 
     private func addIndex() {
-        self.send(VectorModel.addition, to: 0) { [unowned self] answer in
-            switch answer {
+        self.send(VectorModel.addition, to: 0) { [unowned self] response in
+            switch response {
             case .success: self.isIndexAdded = true
             // An earlier request without a response has created it.
             case .failure(let error) where error.kind == .validation: self.isIndexAdded = true
@@ -107,15 +107,15 @@ final class VectorClients {
         var search = VectorModel.Search(index, &self.random)
         // Half of the final searches compare all entries.
         if stored != nil, self.random.chance(1, outOf: 2) { search.topK = 100 }
-        self.send(VectorModel.request(search), to: region) { [unowned self] answer in
-            guard case .success(.written(let body), _) = answer else {
+        self.send(VectorModel.request(search), to: region) { [unowned self] response in
+            guard case .success(.preencoded(let body), _) = response else {
                 // The added index is missing or backfilling for a while.
-                if index != .dot { self.rejectValidationError(answer) }
+                if index != .dot { self.rejectValidationError(response) }
                 return
             }
             if body.contains(UInt8(ascii: "N")) { self.searches += 1 }
-            let place = "vector index \(index) in \(self.world.plan.regions[region].name): "
-            judged(VectorModel.error(in: body, of: search, stored: stored).map { place + $0 })
+            let location = "vector index \(index) in \(self.world.plan.regions[region].name): "
+            judged(VectorModel.error(in: body, of: search, stored: stored).map { location + $0 })
         }
     }
 
@@ -150,8 +150,8 @@ final class VectorClients {
     ) {
         var request = ScanRequest(table: VectorModel.table)
         (request.consistentRead, request.exclusiveStartKey) = (true, after)
-        self.send(.scan(request), to: region) { [unowned self] answer in
-            guard case .success(.page(let page), _) = answer else { return }
+        self.send(.scan(request), to: region) { [unowned self] response in
+            guard case .success(.page(let page), _) = response else { return }
             let all = found + (page.items ?? []).compactMap { $0[Array("n".utf8)]?.number?.int }
             guard let last = page.lastEvaluatedKey else { return done(all) }
             self.scan(region, after: last, all, done)
@@ -159,17 +159,17 @@ final class VectorClients {
     }
 }
 
-extension Run {
+extension SimulationRun {
     /// Creates the vector workload's table and its replica.
     func createVectorTable() {
         guard let vectors = self.vectors else { return }
         let table = VectorModel.table
-        for region in vectors.regions where !self.isBroken {
+        for region in vectors.regions where !self.hasFailed {
             var request = UpdateTableRequest(table: table)
             request.replicas = [.create(region: self.world.plan.regions[region].name)]
-            self.insist(region == 0 ? VectorModel.creation : .table(.update(request)), 0)
-            self.demand(within: .seconds(60), or: "the table of vectors was not created") {
-                self.world.isActive(table, 0) && self.world.isActive(table, region)
+            self.sendUntilSuccess(region == 0 ? VectorModel.creation : .table(.update(request)), in: 0)
+            self.require(within: .seconds(60), or: "the table of vectors was not created") {
+                self.world.isActive(table, in: 0) && self.world.isActive(table, in: region)
             }
         }
     }
@@ -177,7 +177,7 @@ extension Run {
     /// Requires that every vector index comes to match its table.
     func verifyVectors() {
         guard let vectors = self.vectors,
-            !self.wait(self.scenario.patience, every: .milliseconds(100), until: vectors.isVerified)
+            !self.wait(self.scenario.livenessTimeout, every: .milliseconds(100), until: vectors.isVerified)
         else { return }
         self.fail(.index, "searches do not match the table of vectors: \(vectors.difference)")
     }

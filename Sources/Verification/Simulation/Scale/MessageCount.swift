@@ -2,9 +2,9 @@ import NodeCore
 import Primitives
 import RaftGroups
 
-/// What nodes sent each other in some time, by what it was for.
+/// The messages that nodes sent during some period, by purpose.
 public struct MessageCount: Sendable {
-    /// Answers count as what they answer.
+    /// The purpose of a message, which a response shares with its request.
     public enum Purpose: Int, CaseIterable, Sendable {
         case greetings
         /// The log of a region's catalog, and what is reported to its leader.
@@ -17,29 +17,29 @@ public struct MessageCount: Sendable {
         case replication
         /// Records of global tables, between regions and from there to a catalog's leader.
         case records
-        /// What only real hosts send.
+        /// Messages that only real hosts send.
         case hosts
 
         init(_ message: Message) {
             switch message {
-            case .greeting, .greetingAcknowledged: self = .greetings
+            case .heartbeat, .heartbeatResponse: self = .greetings
             case .raft(let group, _, _, _), .snapshotReceived(let group, _, _, _):
                 self = group == .catalog ? .catalog : .partitions
             case .snapshotChunk(let chunk): self = chunk.group == .catalog ? .catalog : .partitions
-            case .join, .welcome, .catalogFence, .catalogFenced, .partitionReady, .partitionReport,
-                .partitionLost, .partitionEnded, .moveReport, .lineage, .heat, .capacity:
+            case .join, .joinResponse, .catalogFence, .catalogFenced, .partitionReady, .partitionReport,
+                .partitionLost, .partitionEnded, .moveReport, .lineage, .partitionLoad, .capacity:
                 self = .catalog
-            case .operation, .operationAnswer, .ask, .work, .workDone: self = .forwarded
+            case .operation, .operationResponse, .statementRequest, .work, .workDone: self = .forwarded
             case .replicate, .replicated, .quorum, .survive: self = .replication
-            case .globalTable, .globalTableAnswer: self = .records
-            case .clockReading, .trace, .probe, .probeAnswer, .probeLoad: self = .hosts
+            case .globalTable, .globalTableResponse: self = .records
+            case .clockReading, .trace, .probe, .probeResponse, .probeLoad: self = .hosts
             }
         }
     }
 
     public struct Sum: Equatable, Sendable {
         public var messages = 0
-        /// Of frames, with their headers and without those of TCP.
+        /// The size of the frames, including their headers but not TCP's.
         public var bytes = 0
     }
 
@@ -51,8 +51,8 @@ public struct MessageCount: Sendable {
     mutating func add(_ message: Message) {
         self.frame.removeAll(keepingCapacity: true)
         FrameFormat.append(message, sentAt: .zero, to: &self.frame)
-        let place = Purpose(message).rawValue
-        self.sums[place].messages += 1
-        self.sums[place].bytes += self.frame.count
+        let index = Purpose(message).rawValue
+        self.sums[index].messages += 1
+        self.sums[index].bytes += self.frame.count
     }
 }

@@ -1,9 +1,9 @@
 public import Placement
 public import Primitives
 
-/// What a simulated cluster is made of, before anything breaks.
+/// The topology and settings of a simulated cluster, without faults.
 public struct ClusterPlan: Equatable, Sendable {
-    /// When an acknowledged write survives; the two kinds of the topology files that matter here.
+    /// The failures that an acknowledged write survives.
     public enum Durability: String, Sendable, CaseIterable {
         /// The death of the process.
         case process
@@ -12,7 +12,7 @@ public struct ClusterPlan: Equatable, Sendable {
     }
 
     /// How frames cross between two processes.
-    public enum Streams: String, Sendable, CaseIterable {
+    public enum Transport: String, Sendable, CaseIterable {
         /// Passed by value: fast.
         case values
         /// Encoded, cut into reads of any size, and put together again.
@@ -31,28 +31,29 @@ public struct ClusterPlan: Equatable, Sendable {
 
     public var name: String
     public var regions: [Region]
-    /// Numbered behind the nodes of all regions.
+    /// The nodes that may be added later, numbered after those of all regions.
     public var spares: [Spare] = []
     public var replicationFactor = 3
     public var partitionsPerTable = 4
     public var isHybrid = true
     public var durability: Durability = .process
-    public var streams: Streams = .values
-    /// Directed, by ranks: row from, column to; the diagonal is between zones of a region.
+    public var streams: Transport = .values
+    /// The links by source and destination rank, with a region's links between zones on the
+    /// diagonal.
     public var links: [[LinkSettings]]
     /// Wall clocks at the start, by node.
     public var clocks: [ClockSetting]
-    /// What a reading of a wall clock is rounded down to.
+    /// The resolution of wall clocks.
     public var clockGrain: Nanoseconds = 1
     /// The most that one turn of a node's loop takes; events that come meanwhile share the next.
     public var turnMax: Nanoseconds = 0
-    /// What one sync takes, with ``Durability/disk``; each draws up to twice of it.
+    /// The mean duration of a sync with ``Durability/disk``, which varies by up to half.
     public var syncTime: Nanoseconds = 0
     /// How long changes wait before they are sent to other regions.
     public var replicationDelay = ReplicationDelay.none
     /// Whether the nodes run in immediate mode.
     public var isImmediate = false
-    /// How much faster the rules of hours and days run.
+    /// The factor by which long timeouts are accelerated.
     public var time = TimeScale.real
     /// How long the machine had been running when the cluster was made.
     public var uptime: Nanoseconds = 0
@@ -60,7 +61,7 @@ public struct ClusterPlan: Equatable, Sendable {
     /// How a wall clock differs from true time.
     public struct ClockSetting: Equatable, Sendable {
         public var offset: Int64
-        /// Millionths gained.
+        /// The drift in parts per million.
         public var drift: Int32
 
         public init(offset: Int64 = 0, drift: Int32 = 0) {
@@ -69,8 +70,7 @@ public struct ClusterPlan: Equatable, Sendable {
         }
     }
 
-    /// What a wall clock is under faults: the latest that sets it decides, and those that step it,
-    /// or all clocks of its region, add to that.
+    /// Returns a node's clock under faults: the latest setting, plus all node and region offsets.
     public func clock(of node: Int, under faults: [Fault]) -> ClockSetting {
         var setting = self.clocks[node]
         var steps: Int64 = 0
@@ -115,24 +115,25 @@ public struct ClusterPlan: Equatable, Sendable {
         self.regionOfNode.enumerated().filter { $0.element == region }.map(\.offset)
     }
 
-    mutating func liftBandwidths() {
+    mutating func removeBandwidthLimits() {
         for from in self.links.indices {
             for to in self.links.indices { self.links[from][to].bandwidth = nil }
         }
     }
 
-    /// By number.
+    /// The node names, by node number.
     public var nodeNames: [String] { self.layout.members.map(\.name) }
 
     static let zones: [Character] = ["a", "b", "c"]
 
-    /// `us-east-1-a`; the second node of a zone is `us-east-1-a2`, as topology files name them.
+    /// The layout, with names as in topology files: `us-east-1-a`, then `us-east-1-a2` in that
+    /// zone.
     public var layout: ClusterLayout {
         var members: [ClusterLayout.Member] = []
         for (rank, region) in self.regions.enumerated() {
-            for place in 0..<region.nodes {
-                let zone = Self.zones[place % Self.zones.count]
-                let round = place / Self.zones.count
+            for position in 0..<region.nodes {
+                let zone = Self.zones[position % Self.zones.count]
+                let round = position / Self.zones.count
                 members.append(
                     .init(
                         id: NodeID(UInt16(members.count)),
@@ -143,14 +144,14 @@ public struct ClusterPlan: Equatable, Sendable {
                 )
             }
         }
-        for (place, spare) in self.spares.enumerated() {
+        for (position, spare) in self.spares.enumerated() {
             members.append(
                 .init(
                     id: NodeID(UInt16(members.count)),
-                    name: "\(self.regions[spare.region].name)-\(spare.zone)-new\(place + 1)",
+                    name: "\(self.regions[spare.region].name)-\(spare.zone)-new\(position + 1)",
                     region: RegionID(UInt8(spare.region)),
                     zone: spare.zone,
-                    isFounder: false,
+                    isInitialMember: false,
                     ringName: spare.ringName
                 )
             )

@@ -2,24 +2,24 @@ import NodeCore
 import Primitives
 import RaftGroups
 
-/// What a scenario asks of every node.
+/// Derives node settings from a scenario.
 extension Scenario {
-    func adjust(_ settings: inout NodeSettings, _ options: SimulationOptions) {
+    func configure(_ settings: inout NodeSettings, options: SimulationOptions) {
         settings.bug = options.bug
-        settings.splits = self.reshaping?.limits
+        settings.splits = self.repartitions?.limits
         settings.logRetained = self.logRetained
-        // Where logs are short snapshots are many, and are to be caught half-way.
+        // Short logs cause many snapshots, and small chunks let faults interrupt them.
         if self.logRetained < GroupLimits.logRetained {
             settings.snapshotChunkBytes = self.snapshotChunkBytes
-            // Partitions then also have to share the way to other regions.
+            // Partitions then also compete for the link to other regions.
             settings.shippedBytesMax = 16 << 10
         }
-        // So that a move takes long enough to be struck in the middle.
+        // Make moves slow enough for faults to interrupt them.
         settings.moveBytesPerSecond = max(32 << 10, self.bytesWritten / 2)
         settings.recordsApplies = options.keepsHistory
         let table = self.workload.table
         settings.indexBackfillRecords = Int(clamping: table.backfillRecords)
-        settings.pageRecords = Int(clamping: self.workload.wide.pageRecords)
+        settings.pageRecords = Int(clamping: self.workload.multiItem.pageRecords)
         if let stream = table.stream { settings.shards = stream.limits }
         if table.stream?.kinesisRejectsOneOf != nil { settings.hasKinesis = true }
         guard let timeToLive = table.timeToLive else { return }
@@ -27,16 +27,17 @@ extension Scenario {
         settings.recordsSweeps = options.keepsHistory
     }
 
-    /// At most, with all that is kept beside the items.
+    /// An upper bound on the bytes written, including overhead.
     private var bytesWritten: Int {
         2 * Int(self.duration / .seconds(1) * self.workload.rate) * (200 + self.workload.padding)
     }
 
-    /// Small, but not so small that a snapshot takes longer than the check of liveness waits: a
-    /// chunk takes a round trip, and streams and ledgers may hold all that was written, twice.
+    /// A small chunk size that still lets a snapshot finish within the liveness timeout.
+    ///
+    /// Each chunk takes a round trip, and streams and ledgers may hold every write twice.
     private var snapshotChunkBytes: Int {
-        let way = self.plan.links.indices.map { self.plan.links[$0][$0].latency }.max() ?? 0
-        let chunks = self.patience / 3 / max(2 * way, .milliseconds(1))
+        let latency = self.plan.links.indices.map { self.plan.links[$0][$0].latency }.max() ?? 0
+        let chunks = self.livenessTimeout / 3 / max(2 * latency, .milliseconds(1))
         return min(
             max(1_024, self.bytesWritten / Int(max(1, chunks))),
             NodeLimits.snapshotChunkBytes

@@ -10,36 +10,36 @@ public struct Scenario: Equatable, Sendable {
     public var plan: ClusterPlan
     public var workload: WorkloadPlan
     public var faults: [PlannedFault] = []
-    /// How long clients ask while things break.
+    /// The length of the phase in which clients run under faults.
     public var duration: Nanoseconds
-    /// How long the cluster has, once the faults are frozen, to serve and to agree.
-    public var patience: Nanoseconds = .seconds(60)
+    /// The time that the cluster has to serve and converge after faults stop.
+    public var livenessTimeout: Nanoseconds = .seconds(60)
     /// Entries that logs keep for followers that lag; small, so that snapshots happen.
     public var logRetained: UInt64 = GroupLimits.logRetained
     /// Whether power may be lost with what was not synced.
     public var losesPower = false
-    /// A second table that comes and goes.
-    public var churn: ChurnPlan?
+    /// A second table that is repeatedly created and deleted.
+    public var churn: TableChurnPlan?
     /// Transfers between accounts, in tables of their own.
     public var bank: BankPlan?
     /// Whether clients write and search vectors, in a table of their own.
     public var hasVectors = false
     /// Operators split and merge partitions.
-    public var reshaping: ReshapePlan?
-    /// Tables have this part of the service's capacity while things break.
+    public var repartitions: RepartitionWorkloadPlan?
+    /// The fraction of DynamoDB's capacity that tables have while faults are injected.
     public var capacity: CapacityScale?
-    /// Tables are archived, and restored to moments.
+    /// The backups and point-in-time restores.
     public var backups: BackupPlan?
-    /// Clients ask through caches.
+    /// The caches that clients use.
     public var caches: CachePlan?
-    /// Somebody waits for a long rule to take effect.
-    public var watch: PlannedWatch?
+    /// A long timeout whose effect the run waits for.
+    public var watch: PlannedTimeoutProbe?
     /// The table is strongly consistent over the cluster's three regions.
-    public var strong: StrongPlan?
+    public var strong: StrongTablePlan?
     /// Replicas that operators disassociate from the clients' table.
     public var disassociations: [PlannedDisassociation] = []
-    /// Clients ask through a global endpoint.
-    public var routes: RoutePlan?
+    /// The global endpoint that clients use.
+    public var routes: GlobalEndpointPlan?
 
     public init(seed: UInt64, plan: ClusterPlan, workload: WorkloadPlan, duration: Nanoseconds) {
         self.seed = seed
@@ -50,29 +50,30 @@ public struct Scenario: Equatable, Sendable {
 }
 
 extension Scenario {
-    /// Of the parts of a run, each of which draws from a generator of its own.
+    /// The seeds of the run's independent random generators.
     var seeds: (world: UInt64, workload: UInt64, run: UInt64) {
         var root = SplitMix64(seed: self.seed)
         return (root.next(), root.next(), root.next())
     }
 }
 
-/// How a run is watched; only a bug, and doing without the history, change what happens.
+/// The options for checking and observing a run.
+///
+/// Only `bug` and `keepsHistory` change what happens.
 public struct SimulationOptions: Sendable {
-    /// A mistake of the core to be found.
+    /// A bug to inject into the core.
     public var bug: Bug?
-    /// Looks at invariants after every turn; several times slower.
+    /// Whether to check invariants after every turn, which is several times slower.
     public var checksInvariants = false
     /// Keeps the history of operations and of what replicas applied.
     public var keepsHistory = true
     /// Only these checks of the history are made; nil for all.
     public var checks: [Check]?
-    /// The run ends with its faults: neither is anything healed, nor must the cluster serve and
-    /// agree afterwards.
+    /// Whether to stop after the fault phase, without healing or checking liveness and convergence.
     public var endsWithFaults = false
-    /// The report has ``Footage`` of the run.
-    public var filming: Filming?
-    /// Takes a line for every event.
+    /// The options for adding a ``RunRecording`` to the report, or nil for none.
+    public var sampling: RunSamplingOptions?
+    /// Receives a line for every event.
     public var trace: (@Sendable (TraceLine) -> Void)?
     /// Receives the virtual time since the clients started, every few thousand events.
     ///

@@ -1,7 +1,7 @@
 import JSON
 import Primitives
 
-/// What the table has beside its items, in scenario files.
+/// The JSON form of a table's indexes, stream and TTL.
 extension TablePlan {
     var json: JSONValue {
         var value: JSONValue = [
@@ -15,7 +15,7 @@ extension TablePlan {
         }
         if let stream = self.stream {
             value["stream"] = [
-                "showsFormer": .bool(stream.showsFormer), "shardAge": .integer(stream.shardAge),
+                "showsFormer": .bool(stream.hasOldImages), "shardAge": .integer(stream.shardAge),
                 "keptFor": stream.keptFor.map { .integer($0) } ?? .null,
                 "callers": stream.callers.map { .array($0.map { .integer($0) }) } ?? .null,
                 "poisonsOneOf": stream.poisonsOneOf.map { .integer($0) } ?? .null,
@@ -38,7 +38,7 @@ extension TablePlan {
         }
         if let stream = json["stream"] {
             self.stream = Stream(
-                showsFormer: stream["showsFormer"]?.bool ?? true,
+                hasOldImages: stream["showsFormer"]?.bool ?? true,
                 shardAge: max(1, stream["shardAge"]?.uint64 ?? 4_000_000_000),
                 keptFor: stream["keptFor"]?.uint64
             )
@@ -65,7 +65,7 @@ extension TablePlan.Index {
         var value: JSONValue = [
             "index": .string(self.kind.rawValue), "projection": .string(self.projection.rawValue),
         ]
-        if let time = self.madeAt { value["madeAt"] = .integer(time) }
+        if let time = self.createdAt { value["madeAt"] = .integer(time) }
         if let time = self.droppedAt { value["droppedAt"] = .integer(time) }
         return value
     }
@@ -78,12 +78,12 @@ extension TablePlan.Index {
             throw ScenarioError("an index is one of \(kinds), with a \"projection\"")
         }
         self.init(kind, projection)
-        self.madeAt = json["madeAt"]?.uint64
+        self.createdAt = json["madeAt"]?.uint64
         self.droppedAt = json["droppedAt"]?.uint64
     }
 }
 
-extension WidePlan {
+extension MultiItemPlan {
     var json: JSONValue {
         [
             "percent": .integer(self.percent), "batchMax": .integer(self.batchMax),
@@ -102,12 +102,12 @@ extension WidePlan {
     }
 }
 
-extension ChurnPlan {
+extension TableChurnPlan {
     var json: JSONValue {
         [
             "seed": .string("\(self.seed)"), "pause": .integer(self.pause),
             "operators": .integer(self.operatorsPerRegion),
-            "manner": .string(self.manner.rawValue), "receipts": .bool(self.keepsReceipts),
+            "manner": .string(self.strategy.rawValue), "receipts": .bool(self.keepsReceipts),
             "overrides": .bool(self.changesOverrides),
         ]
     }
@@ -120,7 +120,7 @@ extension ChurnPlan {
             throw ScenarioError("\"churn\" needs \"seed\", \"pause\" and \"operators\" (1 to 16)")
         }
         self.init(seed: seed, pause: pause, operatorsPerRegion: operators)
-        self.manner = json["manner"]?.string.flatMap(Manner.init(rawValue:)) ?? .free
+        self.strategy = json["manner"]?.string.flatMap(Strategy.init(rawValue:)) ?? .free
         self.keepsReceipts = json["receipts"]?.bool ?? false
         self.changesOverrides = json["overrides"]?.bool ?? false
     }
@@ -130,7 +130,7 @@ extension BankPlan {
     var json: JSONValue {
         [
             "seed": .string("\(self.seed)"), "region": .integer(self.region),
-            "places": .integer(self.places), "tellers": .integer(self.tellers),
+            "places": .integer(self.slots), "tellers": .integer(self.tellers),
             "pause": .integer(self.pause),
         ]
     }
@@ -147,11 +147,11 @@ extension BankPlan {
                     + "\"pause\""
             )
         }
-        self.init(seed: seed, region: region, places: places, tellers: tellers, pause: pause)
+        self.init(seed: seed, region: region, slots: places, tellers: tellers, pause: pause)
     }
 }
 
-extension ReshapePlan {
+extension RepartitionWorkloadPlan {
     var json: JSONValue {
         [
             "seed": .string("\(self.seed)"), "pause": .integer(self.pause),

@@ -17,14 +17,14 @@ extension Scenario {
     public var json: JSONValue {
         var top: JSONValue = [
             "type": "scenario", "format": .integer(Self.format), "seed": .string("\(self.seed)"),
-            "duration": .integer(self.duration), "patience": .integer(self.patience),
+            "duration": .integer(self.duration), "patience": .integer(self.livenessTimeout),
             "logRetained": .integer(self.logRetained), "losesPower": .bool(self.losesPower),
         ]
         top["plan"] = self.plan.json
         top["workload"] = self.workload.json
         top["faults"] = .array(self.faults.map(\.json))
         if let churn = self.churn { top["churn"] = churn.json }
-        if let reshaping = self.reshaping { top["reshaping"] = reshaping.json }
+        if let reshaping = self.repartitions { top["reshaping"] = reshaping.json }
         if let capacity = self.capacity { top["capacity"] = .string(capacity.text) }
         if let backups = self.backups { top["backups"] = backups.json }
         if let caches = self.caches { top["caches"] = caches.json }
@@ -60,12 +60,12 @@ extension Scenario {
             workload: try WorkloadPlan(json: workload, regions: regions),
             duration: try json.number("duration")
         )
-        self.patience = json["patience"]?.uint64 ?? self.patience
+        self.livenessTimeout = json["patience"]?.uint64 ?? self.livenessTimeout
         self.logRetained = json["logRetained"]?.uint64 ?? self.logRetained
         self.losesPower = json["losesPower"]?.bool ?? false
         self.hasVectors = json["vectors"]?.bool ?? false
-        if let churn = json["churn"] { self.churn = try ChurnPlan(json: churn) }
-        if let plan = json["reshaping"] { self.reshaping = try ReshapePlan(json: plan) }
+        if let churn = json["churn"] { self.churn = try TableChurnPlan(json: churn) }
+        if let plan = json["reshaping"] { self.repartitions = try RepartitionWorkloadPlan(json: plan) }
         if let text = json["capacity"] {
             self.capacity = text.string.flatMap { CapacityScale($0) }
             guard self.capacity != nil else {
@@ -75,10 +75,10 @@ extension Scenario {
         if let plan = json["backups"] {
             self.backups = try BackupPlan(json: plan, regions: regions)
         }
-        if let plan = json["watch"] { self.watch = try PlannedWatch(json: plan) }
+        if let plan = json["watch"] { self.watch = try PlannedTimeoutProbe(json: plan) }
         if let plan = json["caches"] { self.caches = try CachePlan(json: plan, regions: regions) }
-        if let plan = json["routes"] { self.routes = try RoutePlan(json: plan, regions: regions) }
-        if let plan = json["strong"] { self.strong = try StrongPlan(json: plan, regions: regions) }
+        if let plan = json["routes"] { self.routes = try GlobalEndpointPlan(json: plan, regions: regions) }
+        if let plan = json["strong"] { self.strong = try StrongTablePlan(json: plan, regions: regions) }
         if let plans = json["disassociations"] {
             self.disassociations = try PlannedDisassociation.all(json: plans, in: self)
         }
@@ -94,7 +94,7 @@ extension Scenario {
 }
 
 extension JSONValue {
-    /// In quotes, since not every reader of JSON keeps 64 bits.
+    /// The seed, stored as a string because not every JSON parser keeps 64 bits.
     var seed: UInt64? { self["seed"]?.string.flatMap { UInt64($0) } }
 
     func number(_ name: String) throws(ScenarioError) -> UInt64 {
@@ -195,7 +195,7 @@ extension ClusterPlan {
         self.partitionsPerTable = json["partitionsPerTable"]?.int ?? self.partitionsPerTable
         self.isHybrid = json["stamps"]?.string != "wall"
         self.durability = json["durability"]?.string.flatMap(Durability.init) ?? .process
-        self.streams = json["streams"]?.string.flatMap(Streams.init) ?? .values
+        self.streams = json["streams"]?.string.flatMap(Transport.init) ?? .values
         self.links = (json["links"]?.array ?? []).map { row in
             (row.array ?? []).map { LinkSettings(json: $0) }
         }
@@ -229,7 +229,7 @@ extension WorkloadPlan {
             "regions": .array(self.regions.map { .integer($0) }),
             "clientsPerRegion": .integer(self.clientsPerRegion), "homes": .bool(self.hasHomes),
             "attempts": .integer(self.attemptsMax), "timeout": .integer(self.timeout),
-            "way": .integer(self.wayMax), "padding": .integer(self.padding),
+            "way": .integer(self.latencyMax), "padding": .integer(self.padding),
         ]
         value["mix"] = [
             "put": .integer(self.mix.put), "update": .integer(self.mix.update),
@@ -257,7 +257,7 @@ extension WorkloadPlan {
         }
         if let most = self.operationsMax { value["operationsMax"] = .integer(most) }
         if self.table != TablePlan() { value["table"] = self.table.json }
-        if self.wide != WidePlan() { value["wide"] = self.wide.json }
+        if self.multiItem != MultiItemPlan() { value["wide"] = self.multiItem.json }
         if self.statementPercent > 0 { value["statements"] = .integer(self.statementPercent) }
         return value
     }
@@ -275,7 +275,7 @@ extension WorkloadPlan {
         self.hasHomes = json["homes"]?.bool ?? false
         self.attemptsMax = json["attempts"]?.int ?? 1
         self.timeout = json["timeout"]?.uint64 ?? self.timeout
-        self.wayMax = json["way"]?.uint64 ?? self.wayMax
+        self.latencyMax = json["way"]?.uint64 ?? self.latencyMax
         self.padding = json["padding"]?.int ?? 0
         self.skippedKeys = Set(json.numbers("skippedKeys"))
         self.skippedOperations = Set(json.numbers("skippedOperations"))
@@ -296,7 +296,7 @@ extension WorkloadPlan {
         }
         self.operationsMax = json["operationsMax"]?.uint64
         if let table = json["table"] { self.table = try TablePlan(json: table) }
-        if let wide = json["wide"] { self.wide = WidePlan(json: wide) }
+        if let wide = json["wide"] { self.multiItem = MultiItemPlan(json: wide) }
         self.statementPercent = min(100, json["statements"]?.uint64 ?? 0)
         if let mix = json["mix"] {
             self.mix.put = mix["put"]?.uint64 ?? 0
@@ -369,8 +369,8 @@ extension PlannedFault {
         case "ambush": return .ambush(region: try region())
         case "nodes": return .nodes(try NodeChange(json: json, plan))
         case "cache":
-            let place = try json.index("place", below: CacheLimits.nodesMax)
-            return .cache(region: try region(), place: place, try CacheTrouble(json: json))
+            let position = try json.index("place", below: CacheLimits.nodesMax)
+            return .cache(region: try region(), place: position, try CacheNodeFault(json: json))
         case "sleep": return .sleep(try json.number("time"))
         case "reboot":
             return .reboot(away: try json.number("away"), uptime: try json.number("uptime"))
@@ -390,16 +390,16 @@ extension PlannedFault {
             let link = LinkSettings(json: json["link"] ?? .null)
             return .link(from: try region("from"), to: try region("to"), link)
         case "endpoint":
-            let trouble = EndpointTrouble(
+            let shape = SimulatedEndpointFault(
                 json["shape"]?.string ?? "",
                 latency: json["latency"]?.uint64 ?? 0,
                 deliversInFlight: json["deliversInFlight"]?.bool ?? false
             )
-            guard let trouble else {
-                let known = EndpointTrouble.names.joined(separator: ", ")
+            guard let shape else {
+                let known = SimulatedEndpointFault.names.joined(separator: ", ")
                 throw ScenarioError("\"shape\" must be one of \(known)")
             }
-            return .endpoint(region: try region(), trouble)
+            return .endpoint(region: try region(), shape)
         case "clock": return .clock(node: try node(), .init(json: json["clock"] ?? .null))
         case "clock-step": return .clockStep(node: try node(), by: json.signed("by"))
         case "slow-disk": return .slowDisk(node: try node(), try json.number("time"))
@@ -412,7 +412,7 @@ extension PlannedFault {
 }
 
 extension Fault {
-    /// Its name in scenario files, and what they say of it besides.
+    /// The fault's name and parameters in scenario files.
     fileprivate var parts: (name: String, details: JSONValue) {
         func at(_ node: Int) -> JSONValue { ["node": .integer(node)] }
         func within(_ region: Int) -> JSONValue { ["region": .integer(region)] }
@@ -442,18 +442,18 @@ extension Fault {
         case .nodes(let change): return ("nodes", change.json)
         case .targeted(let fault): return (fault.kind.rawValue, fault.json)
         case .onLeader(_, _, let fault): return fault.parts
-        case .cache(let region, let place, let trouble):
-            var details = trouble.json
-            (details["region"], details["place"]) = (.integer(region), .integer(place))
+        case .cache(let region, let position, let shape):
+            var details = shape.json
+            (details["region"], details["place"]) = (.integer(region), .integer(position))
             return ("cache", details)
         case .sleep(let time): return ("sleep", ["time": .integer(time)])
         case .reboot(let away, let uptime):
             return ("reboot", ["away": .integer(away), "uptime": .integer(uptime)])
-        case .endpoint(let region, let trouble):
+        case .endpoint(let region, let shape):
             var details = within(region)
-            details["shape"] = .string(trouble.name)
-            if case .slow(let latency) = trouble { details["latency"] = .integer(latency) }
-            if trouble == .holding { details["deliversInFlight"] = true }
+            details["shape"] = .string(shape.name)
+            if case .slow(let latency) = shape { details["latency"] = .integer(latency) }
+            if shape == .holding { details["deliversInFlight"] = true }
             return ("endpoint", details)
         case .cut(let from, let to): return ("cut", between(from, to))
         case .stall(let from, let to): return ("stall", between(from, to))
@@ -471,10 +471,10 @@ extension Fault {
             return ("clock-step", ["node": .integer(node), "by": .integer(by)])
         case .slowDisk(let node, let time):
             return ("slow-disk", ["node": .integer(node), "time": .integer(time)])
-        case .bitRot(let node, let space, let place):
+        case .bitRot(let node, let space, let position):
             return (
                 "bit-rot",
-                ["node": .integer(node), "space": .integer(space), "place": .integer(place)]
+                ["node": .integer(node), "space": .integer(space), "place": .integer(position)]
             )
         }
     }

@@ -1,16 +1,15 @@
 import DataModel
 public import Primitives
 
-/// What the table has beside its items: indexes, some of them made or dropped while clients ask,
-/// and a time to live.
+/// The table's TTL, stream and indexes, some of which are created or dropped under load.
 public struct TablePlan: Equatable, Sendable {
-    /// An index, and from when to when the table is to have it.
+    /// An index and the period in which it should exist.
     public struct Index: Equatable, Sendable {
         public var kind: IndexKind
         public var projection: Projection
-        /// After clients began; nil: the table is made with it.
-        public var madeAt: Nanoseconds?
-        /// After clients began; nil: never.
+        /// The creation time after clients start, or nil if the table is created with the index.
+        public var createdAt: Nanoseconds?
+        /// The deletion time after clients start, or nil for never.
         public var droppedAt: Nanoseconds?
 
         public init(_ kind: IndexKind, _ projection: Projection) {
@@ -18,12 +17,12 @@ public struct TablePlan: Equatable, Sendable {
             self.projection = projection
         }
 
-        func isWanted(at time: Nanoseconds) -> Bool {
-            self.madeAt ?? 0 <= time && time < self.droppedAt ?? .max
+        func shouldExist(at time: Nanoseconds) -> Bool {
+            self.createdAt ?? 0 <= time && time < self.droppedAt ?? .max
         }
     }
 
-    /// What an index holds beside the keys.
+    /// The attributes that an index holds besides its keys.
     public enum Projection: String, CaseIterable, Sendable {
         case all, keys, include
     }
@@ -32,7 +31,7 @@ public struct TablePlan: Equatable, Sendable {
     public struct TimeToLive: Equatable, Sendable {
         /// How often each partition looks for expired items.
         public var period: Nanoseconds
-        /// Of a hundred writes so many give their item an expiry; all others take it away.
+        /// The percentage of writes that set an expiry; all others remove it.
         public var percent: UInt64
 
         public init(period: Nanoseconds, percent: UInt64) {
@@ -41,33 +40,33 @@ public struct TablePlan: Equatable, Sendable {
         }
     }
 
-    /// A stream, whose shards give way to others after a while.
+    /// A stream whose shards roll over at a given age.
     public struct Stream: Equatable, Sendable {
-        public var showsFormer: Bool
+        public var hasOldImages: Bool
         public var shardAge: Nanoseconds
-        /// Nil: for as long as the run takes.
+        /// The retention period, or nil for the entire run.
         public var keptFor: Nanoseconds?
         /// The regions whose streams call a function; nil for all.
         public var callers: [Int]?
-        /// The function never takes one of so many changes; nil where it takes all in the end.
+        /// The function always fails on one in this many changes, or on none if nil.
         public var poisonsOneOf: UInt64?
         /// The mapping has filters on metadata, tags, no retries and a failure destination.
         public var isFiltered = false
         /// A Kinesis destination rejects one of so many changes; nil without a destination.
         public var kinesisRejectsOneOf: UInt64?
 
-        public init(showsFormer: Bool, shardAge: Nanoseconds, keptFor: Nanoseconds?) {
-            self.showsFormer = showsFormer
+        public init(hasOldImages: Bool, shardAge: Nanoseconds, keptFor: Nanoseconds?) {
+            self.hasOldImages = hasOldImages
             self.shardAge = shardAge
             self.keptFor = keptFor
         }
     }
 
-    /// Items lie under a sort key, several to a partition key, as local indexes need it.
+    /// Whether several items share each partition key, as local indexes require.
     public var hasSortKey = false
     public var indexes: [Index] = []
     public var timeToLive: TimeToLive?
-    /// The table's changes are a stream.
+    /// The table's stream, if any.
     public var stream: Stream?
     /// Records that one part of an index's backfill reads: the fewer, the longer it takes.
     public var backfillRecords: UInt64 = 512
@@ -79,7 +78,7 @@ public struct TablePlan: Equatable, Sendable {
         !self.hasSortKey && self.indexes.isEmpty && self.timeToLive == nil && self.stream == nil
     }
 
-    func calls(from region: Int) -> Bool {
+    func hasTrigger(in region: Int) -> Bool {
         self.stream.map { $0.callers?.contains(region) ?? true } ?? false
     }
 
@@ -147,9 +146,8 @@ extension TablePlan.Index {
         return IndexDefinition(name: self.kind.rawValue, keys: keys, projection: projection)
     }
 
-    /// What the index has to hold of an item, or nil: said anew here, so that the core is not
-    /// asked whether it is right.
-    func entry(of item: AttributeMap, hasSortKey: Bool) -> AttributeMap? {
+    /// Returns an item's expected index entry, if any, computed independently of the core.
+    func expectedEntry(of item: AttributeMap, hasSortKey: Bool) -> AttributeMap? {
         let names = TablePlan.Names.self
         let keys: [[UInt8]]
         switch self.kind {
@@ -172,8 +170,9 @@ extension TablePlan.Index {
     }
 }
 
-/// What one write sets, and what it takes away, of the attributes that key indexes and of the
-/// expiry: drawn from the write's number alone, so that no other draw is shifted.
+/// The index keys and expiry that one write sets or removes.
+///
+/// They derive from the write's number alone, so that no other draw is shifted.
 struct WriteAttributes {
     var present: [(name: [UInt8], value: AttributeValue)] = []
     var absent: [[UInt8]] = []
@@ -194,8 +193,8 @@ struct WriteAttributes {
                 [.string(Array("g\(group)".utf8))] + numbers.map { .number(DecimalNumber($0)) }
             let keys = [names.group, names.rank, names.height, names.local]
             if !isUpdate || !keepsKeys {
-                for (place, name) in keys.enumerated() {
-                    self.set(name, isSparse[place] ? nil : values[place])
+                for (position, name) in keys.enumerated() {
+                    self.set(name, isSparse[position] ? nil : values[position])
                 }
             }
         }

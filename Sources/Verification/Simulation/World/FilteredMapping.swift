@@ -1,7 +1,7 @@
 import DataModel
 import DynamoAPI
 
-/// The event source mapping of ``Situation/filters``.
+/// The event source mapping of ``StressPattern/filters``.
 enum FilteredMapping {
     static let tags = [Tag(key: "team", value: "orders")]
     static let destination = "arn:aws:s3:::discarded"
@@ -9,7 +9,7 @@ enum FilteredMapping {
     /// Returns whether the filter selects a change, computed without the filter.
     static func selects(_ sequence: UInt64) -> Bool { sequence % 10 < 5 }
 
-    static func settings(_ stream: ResourceName) -> [TriggerChange] {
+    static func settings(_ stream: DynamoResourceARN) -> [TriggerChange] {
         let digits = (0..<5).map { AttributeValue.map(["suffix": .string(Array("\($0)".utf8))]) }
         let pattern: AttributeMap = [
             "eventSourceARN": .list([.string(Array(stream.arn.utf8))]),

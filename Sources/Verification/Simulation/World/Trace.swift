@@ -4,12 +4,12 @@ public import Primitives
 import Raft
 import RaftGroups
 
-/// What happened, as one number, and as one line per event when somebody reads them.
+/// A running hash of all events, with an optional line per event.
 ///
-/// Two runs of one seed have the same hash at every event; the first line that differs tells where
-/// they parted.
+/// Two runs of one seed have the same hash at every event, so the first differing line shows where
+/// they diverged.
 public struct Trace {
-    /// What a line is about.
+    /// The type of an event.
     public enum Kind: UInt64, Sendable {
         case tick = 1
         case turn, connected, dialled, broken, started, killed, asked, answered, fault, heal
@@ -17,32 +17,32 @@ public struct Trace {
     }
 
     public private(set) var hash: UInt64 = 0x9E37_79B9_7F4A_7C15
-    /// Takes lines, when somebody reads them.
+    /// Receives each line, if set.
     var sink: ((TraceLine) -> Void)?
     private var sequence: UInt64 = 0
 
     @inline(__always)
-    mutating func note(
-        _ now: Instant,
-        _ node: Int,
+    mutating func record(
+        at now: Instant,
+        node: Int,
         _ kind: Kind,
-        _ detail: UInt64,
+        detail: UInt64,
         text: @autoclosure () -> String = ""
     ) {
-        self.fold(now.nanoseconds)
-        self.fold(UInt64(node) << 8 | kind.rawValue | detail << 24)
+        self.mixIntoHash(now.nanoseconds)
+        self.mixIntoHash(UInt64(node) << 8 | kind.rawValue | detail << 24)
         guard self.sink != nil else { return }
-        self.tell(now, node, kind, detail, text())
+        self.emit(now, node, kind, detail, text())
     }
 
-    mutating func note(_ message: NodeCore.Message, _ now: Instant, _ from: Int, _ to: Int) {
-        self.fold(message.fingerprint ^ UInt64(from) << 48 ^ UInt64(to) << 32)
+    mutating func record(_ message: NodeCore.Message, at now: Instant, from: Int, to: Int) {
+        self.mixIntoHash(message.fingerprint ^ UInt64(from) << 48 ^ UInt64(to) << 32)
         guard self.sink != nil else { return }
-        self.tell(.init(at: now, node: from, peer: to, kind: .message, text: message.summary))
+        self.emit(.init(at: now, node: from, peer: to, kind: .message, text: message.summary))
     }
 
     @inline(never)
-    private mutating func tell(
+    private mutating func emit(
         _ now: Instant,
         _ node: Int,
         _ kind: Kind,
@@ -50,11 +50,11 @@ public struct Trace {
         _ text: String
     ) {
         let peer = kind == .dialled || kind == .broken ? Int(detail) : nil
-        self.tell(.init(at: now, node: node, peer: peer, kind: kind, detail: detail, text: text))
+        self.emit(.init(at: now, node: node, peer: peer, kind: kind, detail: detail, text: text))
     }
 
     @inline(never)
-    private mutating func tell(_ line: TraceLine) {
+    private mutating func emit(_ line: TraceLine) {
         self.sequence += 1
         var line = line
         line.sequence = self.sequence
@@ -62,7 +62,7 @@ public struct Trace {
         self.sink?(line)
     }
 
-    private mutating func fold(_ word: UInt64) {
+    private mutating func mixIntoHash(_ word: UInt64) {
         self.hash = (self.hash ^ word) &* 0xBF58_476D_1CE4_E5B9
         self.hash ^= self.hash >> 29
     }
@@ -85,11 +85,11 @@ public struct TraceLine: Sendable {
         let other = self.peer.map { "> " + names[$0] } ?? ""
         let columns = [
             Self.padded(self.sequence, 9, " "),
-            Self.clock(self.at.since(World.start)),
+            Self.secondsColumn(self.at.since(World.start)),
             Self.hex(self.hash),
-            Self.left("\(self.kind)", 9),
-            Self.left(self.node < names.count ? names[self.node] : "-", 20),
-            Self.left(other, 22),
+            Self.leftAligned("\(self.kind)", 9),
+            Self.leftAligned(self.node < names.count ? names[self.node] : "-", 20),
+            Self.leftAligned(other, 22),
             self.text.isEmpty && self.detail != 0 ? "\(self.detail)" : self.text,
         ]
         var line = columns.joined(separator: " ")
@@ -108,12 +108,12 @@ public struct TraceLine: Sendable {
     }
 
     /// Seconds in a column of their own: `   12.345678`.
-    static func clock(_ time: Nanoseconds) -> String {
+    static func secondsColumn(_ time: Nanoseconds) -> String {
         self.padded(time / 1_000_000_000, 5, " ") + "."
             + self.padded(time / 1_000 % 1_000_000, 6, "0")
     }
 
-    static func left(_ text: String, _ width: Int) -> String {
+    static func leftAligned(_ text: String, _ width: Int) -> String {
         text + String(repeating: " ", count: max(0, width - text.count))
     }
 
@@ -125,20 +125,20 @@ public struct TraceLine: Sendable {
 }
 
 extension NodeCore.Message {
-    /// A few words that tell one message from another, cheaply.
+    /// A cheap hash that distinguishes messages.
     var fingerprint: UInt64 {
         switch self {
-        case .greeting(let sentAt, let boot): return 1 &+ sentAt.nanoseconds &* 31 ^ boot
-        case .greetingAcknowledged(let sentAt): return 2 &+ sentAt.nanoseconds &* 31
+        case .heartbeat(let sentAt, let boot): return 1 &+ sentAt.nanoseconds &* 31 ^ boot
+        case .heartbeatResponse(let sentAt): return 2 &+ sentAt.nanoseconds &* 31
         case .raft(let group, _, _, let raft): return raft.fingerprint &* 31 ^ group.number << 8
         case .join: return 4
-        case .welcome(let incarnation, _): return 5 &+ UInt64(incarnation) << 8
+        case .joinResponse(let incarnation, _): return 5 &+ UInt64(incarnation) << 8
         case .snapshotChunk(let chunk):
             return 6 &+ chunk.sequence << 8 &+ UInt64(chunk.records.count) << 20
         case .snapshotReceived(let group, _, let stream, let sequence):
             return 7 &+ group.number << 8 ^ stream << 20 ^ sequence << 40
         case .operation(let call, _): return 8 &+ call << 8
-        case .operationAnswer(let call, _): return 9 &+ call << 8
+        case .operationResponse(let call, _): return 9 &+ call << 8
         case .work(let call, let partition, _): return 10 &+ call << 8 ^ partition.number << 40
         case .workDone(let call, _): return 11 &+ call << 8
         case .catalogFence(let call): return 12 &+ call << 8
@@ -148,18 +148,18 @@ extension NodeCore.Message {
             return 15 &+ report.partition.number << 8 ^ UInt64(report.destination.rank) << 50
         case .replicate(let batch):
             return 16 &+ batch.keys.first << 8 ^ XXHash64.hash(batch.batch)
-        case .replicated(let answer): return 17 &+ answer.epoch.number << 8
+        case .replicated(let response): return 17 &+ response.epoch.number << 8
         case .globalTable: return 18
-        case .globalTableAnswer: return 19
+        case .globalTableResponse: return 19
         case .probe(let id, _): return 20 &+ id << 8
-        case .probeAnswer(let id, _, _): return 21 &+ id << 8
+        case .probeResponse(let id, _, _): return 21 &+ id << 8
         case .clockReading: return 100
         case .trace: return 110
         case .probeLoad(let id, _, _): return 22 &+ id << 8
         case .partitionLost(_, let partition): return 23 &+ partition.number << 8
-        case .ask(let call, _): return 24 &+ call << 8
+        case .statementRequest(let call, _): return 24 &+ call << 8
         case .lineage: return 30
-        case .heat: return 40
+        case .partitionLoad: return 40
         case .capacity: return 41
         case .quorum: return 70
         case .survive: return 71
@@ -171,20 +171,20 @@ extension NodeCore.Message {
     /// The message in a few words.
     var summary: String {
         switch self {
-        case .greeting(_, let boot): return boot == 0 ? "heartbeat, unheard" : "heartbeat"
-        case .greetingAcknowledged: return "heartbeat acknowledged"
+        case .heartbeat(_, let boot): return boot == 0 ? "heartbeat, unheard" : "heartbeat"
+        case .heartbeatResponse: return "heartbeat acknowledged"
         case .raft(let group, let from, let to, let raft):
             return "group \(group.number) \(from.incarnation)>\(to.incarnation) \(raft.summary)"
         case .join: return "join"
-        case .welcome(let incarnation, _): return "welcome \(incarnation)"
+        case .joinResponse(let incarnation, _): return "welcome \(incarnation)"
         case .snapshotChunk(let chunk):
             return "group \(chunk.group.number) snapshot \(chunk.sequence)"
                 + (chunk.isLast ? " last" : "") + ", \(chunk.records.count) records"
         case .snapshotReceived(let group, _, _, let sequence):
             return "group \(group.number) snapshot received \(sequence)"
         case .operation(let call, _): return "operation, call \(call & 0xFFFF)"
-        case .operationAnswer(let call, _): return "operation answer, call \(call & 0xFFFF)"
-        case .ask(let call, _): return "part of a statement, call \(call & 0xFFFF)"
+        case .operationResponse(let call, _): return "operation answer, call \(call & 0xFFFF)"
+        case .statementRequest(let call, _): return "part of a statement, call \(call & 0xFFFF)"
         case .work(_, let partition, _): return "work for group \(partition.number)"
         case .workDone: return "work done"
         case .catalogFence: return "catalog fence"
@@ -192,7 +192,7 @@ extension NodeCore.Message {
         case .partitionReady(_, let partition): return "group \(partition.number) ready"
         case .partitionLost(_, let partition): return "group \(partition.number) lost"
         case .capacity: return "capacity"
-        case .heat(let report): return "heat of \(report.entries.count) replicas"
+        case .partitionLoad(let report): return "heat of \(report.entries.count) replicas"
         case .lineage(let report): return "lineage \(report)"
         case .quorum(let post): return "shared log of \(post.table)"
         case .survive(let partition, _): return "group \(partition.number) is to ask who survives"
@@ -206,14 +206,14 @@ extension NodeCore.Message {
             return
                 "replicate from token \(batch.keys.first), \(batch.batch.count) bytes"
                 + (batch.chunk > 0 ? ", chunk \(batch.chunk)" : "")
-        case .replicated(let answer):
-            return "replicated group \(answer.epoch.number), \(answer.outcome)"
-        case .globalTable(.inquiry): return "global table inquiry"
+        case .replicated(let response):
+            return "replicated group \(response.epoch.number), \(response.outcome)"
+        case .globalTable(.checkName): return "global table inquiry"
         case .globalTable(.state): return "global table state"
-        case .globalTable(.question): return "global table question"
-        case .globalTableAnswer: return "global table answer"
+        case .globalTable(.confirmReplica): return "global table question"
+        case .globalTableResponse: return "global table answer"
         case .probe: return "probe"
-        case .probeAnswer: return "probe answer"
+        case .probeResponse: return "probe answer"
         case .clockReading: return "clock reading"
         case .trace: return "trace mark"
         case .probeLoad: return "probe load"

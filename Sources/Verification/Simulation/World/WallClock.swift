@@ -1,27 +1,27 @@
 public import Primitives
 
-/// The wall clock of one node: true time, set off, drifting, and stepped by faults.
+/// One node's wall clock: true time plus an offset, drift and steps from faults.
 public struct WallClock {
     /// True time when virtual time is zero: some day of the year 2026.
     static let epoch: UInt64 = 1_790_000_000_000_000_000
 
     private var offset: Int64
     private var drift: Int32
-    /// From when the drift counts.
+    /// The time from which drift accumulates.
     private var since: Instant
-    /// What readings are rounded down to.
-    private let grain: UInt64
-    /// See ``World/timeAway``.
-    var timeAway: Nanoseconds = 0
+    /// The unit to which readings are rounded down.
+    private let resolution: UInt64
+    /// See ``World/offlineTime``.
+    var offlineTime: Nanoseconds = 0
 
-    init(_ setting: ClusterPlan.ClockSetting, since: Instant, grain: Nanoseconds) {
-        self.grain = grain
+    init(_ setting: ClusterPlan.ClockSetting, since: Instant, resolution: Nanoseconds) {
+        self.resolution = resolution
         self.offset = setting.offset
         self.drift = setting.drift
         self.since = since
     }
 
-    /// Sets the clock off against true time from now on, as `atoll fault clock` does.
+    /// Sets the clock's offset and drift from now on, as `atoll fault clock` does.
     mutating func set(_ setting: ClusterPlan.ClockSetting, now: Instant) {
         (self.offset, self.drift, self.since) = (setting.offset, setting.drift, now)
     }
@@ -30,11 +30,11 @@ public struct WallClock {
     mutating func step(to offset: Int64) { self.offset = offset }
 
     public func now(_ instant: Instant) -> WallTime {
-        var time = Int64(Self.epoch + self.timeAway + instant.nanoseconds) + self.offset
+        var time = Int64(Self.epoch + self.offlineTime + instant.nanoseconds) + self.offset
         if self.drift != 0 {
             time += Int64(instant.since(self.since)) / 1_000_000 * Int64(self.drift)
         }
-        guard self.grain > 1 else { return WallTime(nanoseconds: UInt64(time)) }
-        return WallTime(nanoseconds: UInt64(time) / self.grain * self.grain)
+        guard self.resolution > 1 else { return WallTime(nanoseconds: UInt64(time)) }
+        return WallTime(nanoseconds: UInt64(time) / self.resolution * self.resolution)
     }
 }

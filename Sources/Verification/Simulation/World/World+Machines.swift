@@ -10,10 +10,10 @@ extension World {
         var settings = NodeSettings(
             id: machine.id,
             incarnation: machine.incarnation,
-            layout: self.census.start(machine.index),
+            layout: self.membership.layoutAtStart(of: machine.index),
             replicationFactor: self.plan.replicationFactor,
             partitionsPerTable: self.plan.partitionsPerTable,
-            stampsAreHybrid: self.plan.isHybrid,
+            usesHybridClock: self.plan.isHybrid,
             seed: self.nodeRandom.next()
         )
         settings.replicationDelay = self.plan.replicationDelay
@@ -30,25 +30,25 @@ extension World {
     /// Starts a process on whatever the disk holds.
     func boot(_ machine: Machine) {
         precondition(!machine.isAlive)
-        machine.life += 1
+        machine.processEpoch += 1
         do throws(StoreError) {
             let settings = self.settings(of: machine)
             let storage = try self.storage(of: machine, settings)
             machine.process = try Machine.Process(settings, storage, now: self.uptime)
         } catch {
-            // A record that rotted: an operator replaces the disk.
+            // A record is corrupt, so an operator replaces the disk.
             machine.failure = error
-            self.observer?.died(machine)
+            self.observer?.processDied(machine)
             return
         }
-        self.trace.note(self.now, machine.index, .started, UInt64(machine.incarnation))
+        self.trace.record(at: self.now, node: machine.index, .started, detail: UInt64(machine.incarnation))
         machine.tickAt = self.now + self.turnRandom.below(NodeTiming.tick)
-        self.agenda.plan(.tick, machine.index, machine.life, at: machine.tickAt)
+        self.eventQueue.schedule(.tick, machine.index, machine.processEpoch, at: machine.tickAt)
         self.dialAll(from: machine)
-        self.observer?.started(machine)
+        self.observer?.processStarted(machine)
     }
 
-    /// A node without an incarnation keeps in memory what it will forget.
+    /// Opens a node's storage, which is in memory until the node has an incarnation.
     private func storage(
         of machine: Machine,
         _ settings: NodeSettings
@@ -58,43 +58,43 @@ extension World {
         return try machine.disk.open(owner, settings.bug)
     }
 
-    /// How much a process' death takes with it.
-    enum Death {
-        /// The process alone: what it wrote is safe.
+    /// The extent of a crash.
+    enum CrashKind {
+        /// Only the process dies, so its writes survive.
         case process
-        /// The power: what was not synced goes, but for a drawn prefix.
+        /// Power is lost, and with it a random part of the unsynced writes.
         case power
     }
 
-    /// The process dies; a commit under way is whole or torn.
-    func kill(_ machine: Machine, _ death: Death = .process) {
+    /// Kills the process, leaving a commit in flight either complete or torn.
+    func kill(_ machine: Machine, _ death: CrashKind = .process) {
         guard let process = machine.process else { return }
-        self.trace.note(self.now, machine.index, .killed, 0)
+        self.trace.record(at: self.now, node: machine.index, .killed, detail: 0)
         let bug = process.loop.node.settings.bug
         machine.process = nil
-        machine.life += 1
+        machine.processEpoch += 1
         machine.inbox = Deque()
         machine.isTurnPlanned = false
         machine.isSuspended = false
         let wasSyncing = machine.isSyncing
         machine.isSyncing = false
         machine.busyUntil = .zero
-        let isWhole = wasSyncing && self.diskRandom.chance(1, outOf: 2)
-        machine.disk.processDied(during: wasSyncing ? process.storage : nil, isWhole: isWhole, bug)
+        let isComplete = wasSyncing && self.diskRandom.chance(1, outOf: 2)
+        machine.disk.processDied(during: wasSyncing ? process.storage : nil, isComplete: isComplete, bug)
         if death == .power { machine.disk.powerLost() }
         for other in self.machines.indices where other != machine.index {
-            // What left before may still arrive; what was on its way here is gone.
-            self.closeStream(self.place(machine.index, other))
-            self.breakStream(self.place(other, machine.index), voidsFrames: true)
+            // Outgoing frames may still arrive, but incoming ones are lost.
+            self.closeStream(self.pathIndex(machine.index, other))
+            self.breakStream(self.pathIndex(other, machine.index), voidsFrames: true)
         }
-        self.observer?.died(machine)
+        self.observer?.processDied(machine)
     }
 
-    /// The sender of a stream died, so nobody dials again.
-    private func closeStream(_ place: Int) {
-        self.paths[place].isOpen = false
-        // Bytes that were written are read still; only the turn's own are lost.
-        self.paths[place].wire?.outbound = []
+    /// Closes a dead sender's stream without redialling.
+    private func closeStream(_ pathIndex: Int) {
+        self.paths[pathIndex].isOpen = false
+        // Bytes already flushed still arrive; only this turn's are lost.
+        self.paths[pathIndex].wire?.outbound = []
     }
 
     /// Replaces the disk of a dead machine by an empty one.
@@ -105,11 +105,11 @@ extension World {
         machine.failure = nil
     }
 
-    /// A node that came back empty starts anew with the incarnation that its region gave it.
-    func adopt(_ incarnation: UInt32, _ machine: Machine) {
+    /// Restarts a node with an empty disk under the incarnation that its region assigned.
+    func adoptIncarnation(_ incarnation: UInt32, on machine: Machine) {
         guard let process = machine.process else { return }
         machine.incarnation = incarnation
-        self.trace.note(self.now, machine.index, .started, UInt64(incarnation))
+        self.trace.record(at: self.now, node: machine.index, .started, detail: UInt64(incarnation))
         do throws(StoreError) {
             let settings = self.settings(of: machine)
             let storage = try self.storage(of: machine, settings)
@@ -118,8 +118,8 @@ extension World {
             return self.storeFailed(machine, error)
         }
         for to in self.machines.indices
-        where to != machine.index && self.paths[self.place(machine.index, to)].isOpen {
-            self.put(.connected(NodeID(UInt16(to))), to: machine)
+        where to != machine.index && self.paths[self.pathIndex(machine.index, to)].isOpen {
+            self.enqueue(.connected(NodeID(UInt16(to))), to: machine)
         }
     }
 
@@ -129,23 +129,23 @@ extension World {
         self.kill(machine)
     }
 
-    /// Wall clocks go on by so much, and nothing else does.
+    /// Advances only the wall clocks.
     func sleep(_ span: Nanoseconds) {
-        self.timeAway += span
-        for machine in self.machines { machine.clock.timeAway = self.timeAway }
+        self.offlineTime += span
+        for machine in self.machines { machine.clock.offlineTime = self.offlineTime }
         for machine in self.machines where machine.isAlive {
             machine.inbox.append(.exactClock(zero: self.exactTime - self.uptime.nanoseconds))
         }
     }
 
-    /// The machine, on which no process is left, begins anew.
+    /// Reboots the host after all processes have stopped.
     func reboot(away: Nanoseconds, uptime: Nanoseconds) {
         precondition(!self.machines.contains(where: \.isAlive))
         self.uptimeLead = uptime &- self.now.nanoseconds
         self.sleep(away)
-        for place in self.paths.indices {
-            self.paths[place].voidFrames()
-            self.paths[place].wire?.dropChunks()
+        for pathIndex in self.paths.indices {
+            self.paths[pathIndex].discardFrames()
+            self.paths[pathIndex].wire?.dropChunks()
         }
     }
 
@@ -154,12 +154,12 @@ extension World {
         if machine.pauses == 1 { machine.pausedSince = self.now }
     }
 
-    /// What arrived meanwhile is taken in, in one turn, before or after time is noticed.
+    /// Resumes a process, which handles its queued events in one turn, with a tick first or last.
     func resume(_ machine: Machine) {
         machine.pauses -= 1
         guard machine.pauses == 0 else { return }
         machine.pausedSince = nil
-        guard machine.turns else { return }
+        guard machine.isRunnable else { return }
         if self.turnRandom.chance(1, outOf: 2) {
             machine.inbox.prepend(.tick)
         } else {

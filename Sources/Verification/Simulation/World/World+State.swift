@@ -4,7 +4,7 @@ import Primitives
 import Raft
 import RaftGroups
 
-/// How a cluster stands, in lines for people: printed when a run fails.
+/// Describes the cluster's state, for the output of a failed run.
 extension World {
     var stateLines: [String] {
         var lines: [String] = []
@@ -16,24 +16,24 @@ extension World {
             if machine.isSyncing { words.append("syncing") }
             if machine.isSuspended { words.append("suspended") }
             if let node = machine.process {
-                if node.loop.node.hearing(now: self.uptime) == .byFew { words.append("isolated") }
+                if node.loop.node.reachability(now: self.uptime) == .byFew { words.append("isolated") }
                 let ring = node.loop.node.ringStatus(now: self.uptime)
                 if ring.layoutVersion > 0 {
                     let members = ring.members.map { "\($0.node.index) \($0.phase)" }
                     words.append(
                         "layout \(ring.adoptedVersion) of \(ring.layoutVersion) ("
                             + members.joined(separator: " ")
-                            + "), \(ring.movesLeft) moves left, \(ring.underWay.count) in flight"
+                            + "), \(ring.movesLeft) moves left, \(ring.inFlight.count) in flight"
                     )
                 }
             }
-            let unheard = self.machines.indices.filter { other in
-                other != machine.index && self.census.isListed(other)
-                    && !self.paths[self.place(machine.index, other)].isOpen
+            let disconnected = self.machines.indices.filter { other in
+                other != machine.index && self.membership.isListed(other)
+                    && !self.paths[self.pathIndex(machine.index, other)].isOpen
             }
-            if !unheard.isEmpty {
+            if !disconnected.isEmpty {
                 words.append(
-                    "no stream to " + unheard.map { self.name($0) }.joined(separator: ", ")
+                    "no stream to " + disconnected.map { self.name($0) }.joined(separator: ", ")
                 )
             }
             for lag in machine.process?.loop.node.outboundLag(now: self.uptime) ?? []
@@ -67,7 +67,7 @@ extension World {
                 + (view.isInstalling ? ", installing" : "")
                 + ", voters \(voters.joined(separator: " "))"
                 + (learners.isEmpty ? "" : ", learners \(learners.joined(separator: " "))")
-                + process.loop.node.indexStreamTexts(slot: view.slot).map { "; \($0)" }.joined()
+                + process.loop.node.indexProgressDescriptions(slot: view.slot).map { "; \($0)" }.joined()
         }
     }
 }

@@ -4,34 +4,34 @@ import Primitives
 /// Frames as bytes: written at the end of a turn, read in pieces of any size, cut by the reader
 /// that the real host uses.
 extension World {
-    func write(_ content: FrameContent, _ place: Int) {
-        guard let wire = self.paths[place].wire else { return }
+    func writeFrame(_ content: FrameContent, _ pathIndex: Int) {
+        guard let wire = self.paths[pathIndex].wire else { return }
         guard let message = self.message(of: content) else { return }
         FrameFormat.append(message, sentAt: self.now, to: &wire.outbound)
     }
 
-    /// Operations and answers travel as messages whose bytes name what they stand for.
+    /// Converts content to a message, replacing an operation or a response with a ticket.
     private func message(of content: FrameContent) -> Message? {
         switch content {
         case .hello, .bytes: return nil
         case .message(let message): return message
         case .operation(let operation, let call):
             return .operation(call: call, request: self.relays.ticket(of: operation))
-        case .answer(let answer, let call):
-            return .operationAnswer(call: call, self.shipped(answer))
+        case .response(let response, let call):
+            return .operationResponse(call: call, self.wireResponse(for: response))
         }
     }
 
     func flushStreams(of machine: Machine) {
         for to in self.machines.indices where to != machine.index {
-            let place = self.place(machine.index, to)
-            if self.paths[place].wire?.outbound.isEmpty == false { self.flushStream(place) }
+            let pathIndex = self.pathIndex(machine.index, to)
+            if self.paths[pathIndex].wire?.outbound.isEmpty == false { self.flushStream(pathIndex) }
         }
     }
 
-    /// Puts what was written on its way, in one piece or in several.
-    func flushStream(_ place: Int) {
-        guard let wire = self.paths[place].wire, self.paths[place].isOpen else { return }
+    /// Sends the written bytes in one or several chunks.
+    func flushStream(_ pathIndex: Int) {
+        guard let wire = self.paths[pathIndex].wire, self.paths[pathIndex].isOpen else { return }
         var rest = wire.outbound[...]
         var at = max(self.now + Self.loopback, wire.chunks.last?.at ?? .zero)
         while !rest.isEmpty {
@@ -47,28 +47,28 @@ extension World {
             rest = rest.dropFirst(size)
         }
         wire.outbound.removeAll(keepingCapacity: true)
-        self.planChunks(place, wire)
+        self.scheduleChunks(pathIndex, wire)
     }
 
-    func planChunks(_ place: Int, _ wire: ByteStream) {
+    func scheduleChunks(_ pathIndex: Int, _ wire: ByteStream) {
         guard !wire.isPlanned, wire.head < wire.chunks.count else { return }
         wire.isPlanned = true
-        // What was held back is long due.
-        let at = max(wire.chunks[wire.head].at, self.paths[place].stalledUntil, self.now)
-        self.agenda.plan(.chunk, place, at: at)
+        // Chunks that were held back may be overdue.
+        let at = max(wire.chunks[wire.head].at, self.paths[pathIndex].stalledUntil, self.now)
+        self.eventQueue.schedule(.chunk, pathIndex, at: at)
     }
 
-    func chunksDue(_ place: Int) {
-        guard let wire = self.paths[place].wire else { return }
+    func readDueChunks(_ pathIndex: Int) {
+        guard let wire = self.paths[pathIndex].wire else { return }
         wire.isPlanned = false
-        // Goes on when the path is let go.
-        guard !self.paths[place].isHeld else { return }
-        let receiver = self.machines[self.receiver(of: place)]
+        // `release` resumes the delivery.
+        guard !self.paths[pathIndex].isHeld else { return }
+        let receiver = self.machines[self.receiver(of: pathIndex)]
         // A paused process does not read; the kernel keeps the bytes.
-        guard self.paths[place].stalledUntil <= self.now, !receiver.isPaused else {
-            let at = max(self.paths[place].stalledUntil, self.now + .milliseconds(5))
+        guard self.paths[pathIndex].stalledUntil <= self.now, !receiver.isPaused else {
+            let at = max(self.paths[pathIndex].stalledUntil, self.now + .milliseconds(5))
             wire.isPlanned = true
-            return self.agenda.plan(.chunk, place, at: at)
+            return self.eventQueue.schedule(.chunk, pathIndex, at: at)
         }
         while wire.head < wire.chunks.count, wire.chunks[wire.head].at <= self.now {
             let chunk = wire.chunks[wire.head].bytes
@@ -79,45 +79,45 @@ extension World {
             wire.chunks.removeAll(keepingCapacity: true)
             wire.head = 0
         }
-        if receiver.isAlive, self.paths[place].isOpen { self.read(place, wire) }
-        self.planChunks(place, wire)
+        if receiver.isAlive, self.paths[pathIndex].isOpen { self.readFrames(pathIndex, wire) }
+        self.scheduleChunks(pathIndex, wire)
     }
 
-    private func read(_ place: Int, _ wire: ByteStream) {
+    private func readFrames(_ pathIndex: Int, _ wire: ByteStream) {
         let wasKnown = wire.reader.sender != nil
         do throws(FrameError) {
             while let frame = try wire.reader.next() {
-                if !wasKnown { self.announce(place, wire) }
-                self.arrived(
+                if !wasKnown { self.announceConnection(pathIndex, wire) }
+                self.enqueueFrame(
                     .bytes(frame.bytes),
-                    on: self.paths[place],
-                    place,
+                    on: self.paths[pathIndex],
+                    pathIndex,
                     sentAt: frame.sentAt,
                     size: frame.bytes.count
                 )
             }
-            if !wasKnown { self.announce(place, wire) }
+            if !wasKnown { self.announceConnection(pathIndex, wire) }
         } catch {
-            self.breakStream(place, voidsFrames: true)
+            self.breakStream(pathIndex, voidsFrames: true)
         }
     }
 
-    private func announce(_ place: Int, _ wire: ByteStream) {
-        guard wire.reader.sender != nil, wire.announcedEpoch < self.paths[place].epoch else {
+    private func announceConnection(_ pathIndex: Int, _ wire: ByteStream) {
+        guard wire.reader.sender != nil, wire.announcedEpoch < self.paths[pathIndex].epoch else {
             return
         }
-        wire.announcedEpoch = self.paths[place].epoch
-        self.hello(place, self.now)
+        wire.announcedEpoch = self.paths[pathIndex].epoch
+        self.enqueueHello(pathIndex, at: self.now)
     }
 
-    /// A frame's time has come: its bytes become a message again.
-    func deliver(_ bytes: [UInt8], _ place: Int, _ machine: Machine) {
-        let sender = NodeID(UInt16(self.sender(of: place)))
+    /// Decodes a due frame and delivers its message.
+    func deliver(_ bytes: [UInt8], _ pathIndex: Int, _ machine: Machine) {
+        let sender = NodeID(UInt16(self.sender(of: pathIndex)))
         do throws(DecodingError) {
             let message = try Message(decoding: bytes, in: 0..<bytes.count)
             let wall = machine.clock.now(self.now)
-            if let fault = message.fault(from: sender, in: self.layout, wall: wall) {
-                return self.refuse(place, "a message \(fault.rawValue)")
+            if let fault = message.validationError(from: sender, in: self.layout, wall: wall) {
+                return self.rejectMessage(on: pathIndex, reason: "a message \(fault.rawValue)")
             }
             if case .operation(let call, let request) = message {
                 guard let operation = self.relays.operation(request) else { return }
@@ -126,13 +126,13 @@ extension World {
                 machine.inbox.append(.message(message, from: sender))
             }
         } catch {
-            self.refuse(place, "a message cannot be decoded")
+            self.rejectMessage(on: pathIndex, reason: "a message cannot be decoded")
         }
     }
 
-    private func refuse(_ place: Int, _ reason: String) {
-        let (from, to) = (self.name(self.sender(of: place)), self.name(self.receiver(of: place)))
-        self.refusals.append("\(from) to \(to): \(reason)")
-        self.breakStream(place, voidsFrames: true)
+    private func rejectMessage(on pathIndex: Int, reason: String) {
+        let (from, to) = (self.name(self.sender(of: pathIndex)), self.name(self.receiver(of: pathIndex)))
+        self.rejections.append("\(from) to \(to): \(reason)")
+        self.breakStream(pathIndex, voidsFrames: true)
     }
 }

@@ -5,88 +5,87 @@ import Primitives
 import Raft
 import RaftGroups
 
-/// What can be said of the whole cluster from outside.
+/// Cluster-wide queries from an outside observer's view.
 extension World {
-    func machines(in region: Int) -> [Machine] { self.census.machines(in: region) }
+    func machines(in region: Int) -> [Machine] { self.membership.machines(in: region) }
 
     // MARK: The gateway
 
-    /// The node that gets the next request: a region's nodes in turn, those first that answer the
-    /// gateway's checks.
+    /// Returns the node for a region's next request, round-robin among the healthiest.
     func nextMachine(of region: Int) -> Machine? {
         let machines = self.machines(in: region)
-        var best: Hearing?
-        // The gateway detects a dead node at once, because it refuses the connection.
+        var best: NodeReachability?
+        // The gateway detects a dead node at once, because the connection fails.
         for machine in machines where machine.isAlive {
-            best = min(best ?? machine.hearing, machine.hearing)
+            best = min(best ?? machine.reachability, machine.reachability)
         }
         guard let best else { return nil }
         while true {
-            self.turnOfRegion[region] = (self.turnOfRegion[region] + 1) % machines.count
-            let machine = machines[self.turnOfRegion[region]]
-            if machine.isAlive, machine.hearing == best { return machine }
+            self.roundRobinIndex[region] = (self.roundRobinIndex[region] + 1) % machines.count
+            let machine = machines[self.roundRobinIndex[region]]
+            if machine.isAlive, machine.reachability == best { return machine }
         }
     }
 
-    func planHealthCheck() { self.agenda.plan(.health, 0, at: self.now + .milliseconds(200)) }
+    func scheduleHealthCheck() { self.eventQueue.schedule(.health, 0, at: self.now + .milliseconds(200)) }
 
-    /// A node that has not answered for a while, or that says that it is cut off, comes last;
-    /// before it one that some others do not hear.
+    /// Ranks nodes for the gateway: fully reachable, then partly reachable, then frozen or
+    /// isolated.
     func checkHealth() {
         for machine in self.machines {
-            var hearing = Hearing.byAll
+            var reachability = NodeReachability.byAll
             if let since = machine.pausedSince {
-                if self.now.since(since) > .milliseconds(600) { hearing = .byFew }
+                if self.now.since(since) > .milliseconds(600) { reachability = .byFew }
             } else if let process = machine.process, !machine.isSyncing {
-                hearing = process.loop.ask { $0.hearing(now: self.uptime) }
+                reachability = process.loop.withNode { $0.reachability(now: self.uptime) }
             }
-            machine.hearing = hearing
+            machine.reachability = reachability
         }
-        self.census.tend()
-        self.planHealthCheck()
+        self.membership.reconcile()
+        self.scheduleHealthCheck()
     }
 
     // MARK: Replicas
 
-    /// Everything in a region has all its copies, on disks that are there.
-    func isWhole(_ region: Int) -> Bool {
+    /// Whether every group in a region has all its replicas in sync on healthy nodes.
+    func isFullyReplicated(_ region: Int) -> Bool {
         let machines = self.machines(in: region)
         let isUp = machines.allSatisfy { machine in
             machine.isAlive && !machine.isPaused && machine.incarnation > 0 && !machine.hasFailed
                 && !machine.isSuspended
         }
-        guard isUp, self.isAtRest(region) else { return false }
+        guard isUp, self.isRebalanced(region) else { return false }
         let copies = min(self.plan.replicationFactor, machines.count)
         for group in self.groups(in: region) {
-            // The catalog is learned by every node and led by three, or by one.
+            // Every node has a catalog replica, but only three vote, or one in a small region.
             let replicas = group != .catalog ? copies : machines.count < 3 ? 1 : 3
-            let isWhole = machines.contains { machine in
+            let isComplete = machines.contains { machine in
                 guard let process = machine.process,
                     let view = process.loop.node.groupViews.first(where: { $0.id == group })
                 else { return false }
                 return view.isLeader
-                    && process.loop.ask { $0.isWhole(slot: view.slot, replicas: replicas) }
+                    && process.loop.withNode { $0.isFullyReplicated(slot: view.slot, replicas: replicas) }
             }
-            if !isWhole { return false }
+            if !isComplete { return false }
         }
         return true
     }
 
-    /// Every partition of a region has all its copies, and none of them is still being filled.
-    func isFilled(_ region: Int) -> Bool {
+    /// Whether every partition of a region has all its replicas, with none still being rebuilt.
+    func isRebuilt(_ region: Int) -> Bool {
         let machines = self.machines(in: region)
         let views = machines.flatMap { $0.process?.loop.node.groupViews ?? [] }
         return self.groups(in: region).allSatisfy { group in
             group == .catalog
-                || views.count { $0.id == group && $0.answersReads }
+                || views.count { $0.id == group && $0.canServeReads }
                     >= min(self.plan.replicationFactor, machines.count)
         }
     }
 
-    /// Whether an operator may take a node's disk when others of its region are as good as lost.
+    /// Whether a node's disk may be wiped, given that the `others` count as lost.
     ///
-    /// The rule is that of `atoll fault restart NODE --wipe`: every group has a leader, and a
-    /// majority of its copies is whole on other disks. What a dead node holds nobody can say.
+    /// The rule is that of `atoll fault restart NODE --wipe`: every group has a leader and a
+    /// majority of in-sync copies on other disks. A dead node's contents are unknown.
     func survives(losing node: Int, and others: [Int]) -> Bool {
         let machine = self.machines[node]
         return machine.isAlive && !machine.isPaused && machine.incarnation > 0
@@ -94,13 +93,13 @@ extension World {
     }
 
     func survives(losing nodes: [Int], in region: Int) -> Bool {
-        let answering = self.machines(in: region).filter {
+        let responsive = self.machines(in: region).filter {
             $0.isAlive && !$0.isPaused && $0.incarnation > 0
         }
-        let lives = answering.map { ReplicaID(node: $0.id, incarnation: $0.incarnation) }
-        let led = answering.flatMap { $0.process!.loop.node.groupCopies(now: self.uptime) }
+        let incarnations = responsive.map { ReplicaID(node: $0.id, incarnation: $0.incarnation) }
+        let led = responsive.flatMap { $0.process!.loop.node.groupRedundancy(now: self.uptime) }
         let lost = nodes.map { self.machines[$0].id }
-        return !led.isEmpty && led.allSatisfy { $0.corrected(by: lives).survives(losing: lost) }
+        return !led.isEmpty && led.allSatisfy { $0.corrected(by: incarnations).survives(losing: lost) }
             && self.groups(in: region).allSatisfy { id in led.contains { $0.id == id } }
     }
 
@@ -115,28 +114,29 @@ extension World {
     }
 
     /// Every partition of the table has a leader that serves, in this region.
-    func serves(_ table: String, _ region: Int) -> Bool {
+    func serves(_ table: String, in region: Int) -> Bool {
         let led = self.machines(in: region).flatMap { machine in
             (machine.process?.loop.node.servingReplicas(of: table) ?? []).filter(\.isLeader)
         }
-        return KeyLevels(covering: led.map(\.range)).covers(.whole)
+        return KeyRangeProgress(covering: led.map(\.range)).covers(.whole)
     }
 
-    /// What regions of a set have committed of the table and others of it have not acknowledged.
+    /// Counts the table's committed changes that are unacknowledged among these regions.
     func backlog(among regions: [Int]) -> UInt64 {
         var sum: UInt64 = 0
         for machine in self.machines where regions.contains(Int(machine.region.rank)) {
             for lag in machine.process?.loop.node.outboundLag(now: self.uptime) ?? []
-            where regions.contains(Int(lag.destination.rank)) && lag.table == RequestForms.table {
+            where regions.contains(Int(lag.destination.rank)) && lag.table == WorkloadRequestBuilder.table {
                 sum += lag.backlogChanges
             }
         }
         return sum
     }
 
-    /// The digest of a table in a region, however that has cut it, when all replicas agree on its
-    /// partitions and on what they hold; nil otherwise.
-    func digests(of table: String, _ region: Int) -> UInt64? {
+    /// Returns a table's digest in a region, or nil if its replicas disagree.
+    ///
+    /// The digest does not depend on how the table is partitioned.
+    func digest(of table: String, in region: Int) -> UInt64? {
         var known: [ServingReplica] = []
         for machine in self.machines(in: region) {
             for replica in machine.process?.loop.node.servingReplicas(of: table) ?? [] {
@@ -147,19 +147,19 @@ extension World {
                 guard other.id == replica.id, other.digest == replica.digest else { return nil }
             }
         }
-        let isWhole = KeyLevels(covering: known.map(\.range)).covers(.whole)
-        return isWhole ? known.reduce(0) { $0 &+ $1.digest } : nil
+        let isComplete = KeyRangeProgress(covering: known.map(\.range)).covers(.whole)
+        return isComplete ? known.reduce(0) { $0 &+ $1.digest } : nil
     }
 
     /// All replicas of a table in some regions hold the same.
-    func agrees(on table: String, in regions: some Collection<Int>) -> Bool {
-        guard let one = regions.first, let digests = self.digests(of: table, one) else {
+    func hasConverged(on table: String, in regions: some Collection<Int>) -> Bool {
+        guard let one = regions.first, let digests = self.digest(of: table, in: one) else {
             return false
         }
-        return regions.dropFirst().allSatisfy { self.digests(of: table, $0) == digests }
+        return regions.dropFirst().allSatisfy { self.digest(of: table, in: $0) == digests }
     }
 
-    func isActive(_ table: String, _ region: Int) -> Bool {
+    func isActive(_ table: String, in region: Int) -> Bool {
         self.machines(in: region).filter(\.isAlive).allSatisfy { machine in
             machine.process!.loop.node.isActive(table)
         }
@@ -167,18 +167,18 @@ extension World {
 
     /// Entries of the conflict ledgers, counted once for each region and partition.
     var conflictCount: UInt64 {
-        self.machines.reduce(0) { $0 + ($1.process?.loop.node.conflictsLed ?? 0) }
+        self.machines.reduce(0) { $0 + ($1.process?.loop.node.conflictCount ?? 0) }
     }
 
     /// One stored version of an item.
     typealias StoredVersion = (key: [UInt8], record: ItemRecord)
 
     /// Everything that one machine's disk holds of a table's items, by partition and key.
-    func versions(on machine: Machine, of table: String = RequestForms.table) -> [StoredVersion] {
+    func versions(on machine: Machine, of table: String = WorkloadRequestBuilder.table) -> [StoredVersion] {
         guard let process = machine.process else { return [] }
         var found: [StoredVersion] = []
-        for place in process.loop.node.partitionPlaces where place.table == table {
-            self.eachVersion(on: machine, place.partition) { found.append($0) }
+        for replica in process.loop.node.hostedPartitions where replica.table == table {
+            self.eachVersion(on: machine, replica.partition) { found.append($0) }
         }
         return found
     }

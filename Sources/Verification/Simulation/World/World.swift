@@ -6,23 +6,23 @@ import Placement
 import Primitives
 import RaftGroups
 
-/// A whole cluster in virtual time: the same plan and the same inputs give the same history.
+/// An entire cluster in virtual time, deterministic for a given plan and inputs.
 ///
-/// It is a host of ``NodeLoop`` as `NodeHost` is, for many nodes at once: where the real one has
-/// sockets, a disk and clocks, it has an agenda of what happens when. What the outside does
-/// (clients, faults, checks) is told to it, and it tells its ``observer``.
+/// Like `NodeHost` it hosts ``NodeLoop``, but for many nodes, and with an event queue instead of
+/// sockets, disks and clocks. Clients, faults and checks drive it from outside, and it reports to
+/// its ``observer``.
 final class World {
     let plan: ClusterPlan
     let layout: ClusterLayout
     let regionOfNode: [Int]
     /// Which nodes of the layout are in the cluster now.
-    private(set) lazy var census = Census(self, seed: self.seed)
+    private(set) lazy var membership = SimulatedMembership(self, seed: self.seed)
     private let seed: UInt64
     @exclusivity(unchecked) var now = World.start
-    @exclusivity(unchecked) var agenda = Agenda()
+    @exclusivity(unchecked) var eventQueue = SimulationEventQueue()
     @exclusivity(unchecked) var machines: [Machine] = []
     /// By sender × nodes + receiver.
-    @exclusivity(unchecked) var paths: [Path] = []
+    @exclusivity(unchecked) var paths: [NetworkPath] = []
     @exclusivity(unchecked) var trace = Trace()
     @exclusivity(unchecked) var counts = Counts()
     /// Changes the settings of every node that is started.
@@ -36,51 +36,50 @@ final class World {
     @exclusivity(unchecked) var diskRandom: SplitMix64
     @exclusivity(unchecked) var turnRandom: SplitMix64
 
-    /// Owns the world, and so outlives it: asked at every turn, where a weak reference is dear.
+    /// The world's owner, which outlives it; a weak reference would be too slow on every turn.
     @exclusivity(unchecked) unowned(unsafe) var observer: (any WorldObserver)?
-    /// Answers of forwarded operations on their way through a core, which sees only bytes.
+    /// Forwarded operations and responses, which pass through the core as tickets.
     @exclusivity(unchecked) var relays = RelayTable()
     @exclusivity(unchecked) private var effectScratch: [Effect] = []
-    /// What nodes sent and no other would take: nothing, unless something is wrong.
-    @exclusivity(unchecked) var refusals: [String] = []
+    /// Descriptions of messages that a node rejected, each of which indicates a bug.
+    @exclusivity(unchecked) var rejections: [String] = []
     /// Sees every message before it is sent; one that does not pass is lost.
     @exclusivity(unchecked) var filter: ((_ message: Message, _ from: Int, _ to: Int) -> Bool)?
-    /// Is given the calls of functions, in the place of those that the simulation plays.
-    var caller: ((_ call: FunctionCall, _ machine: Int) -> Void)?
+    /// Handles function calls instead of the simulated functions, if set.
+    var functionCallHandler: ((_ call: FunctionCall, _ machine: Int) -> Void)?
     /// Receives the effects that confirm stale reads and deliveries.
     var onFaultEffect: ((Effect) -> Void)?
-    /// Lies in wait in some regions.
-    @exclusivity(unchecked) var ambush: Ambush?
-    /// By region, whose turn it was last to get a request from the gateway.
-    @exclusivity(unchecked) var turnOfRegion: [Int]
-    /// Watches, when the run is filmed.
-    @exclusivity(unchecked) var camera: Camera?
-    /// When the next moment is to be filmed.
-    @exclusivity(unchecked) var nextMoment = Instant(nanoseconds: .max)
-    /// What triggers call.
-    @exclusivity(unchecked) var functions: FunctionStage
-    /// What archives are written to.
-    @exclusivity(unchecked) var vault: VaultStage
+    /// The injector of message-triggered faults, if any.
+    @exclusivity(unchecked) var messageTriggers: MessageTriggeredFaults?
+    /// The node of each region that got the gateway's last request.
+    @exclusivity(unchecked) var roundRobinIndex: [Int]
+    /// The sampler, if the run is being recorded.
+    @exclusivity(unchecked) var sampler: RunSampler?
+    @exclusivity(unchecked) var nextSampleAt = Instant(nanoseconds: .max)
+    /// The functions that triggers call.
+    @exclusivity(unchecked) var functions: SimulatedTriggerFunctions
+    /// The store that archives are written to.
+    @exclusivity(unchecked) var backupStore: SimulatedBackupStore
     /// Wall-clock time that has passed beside virtual time, while the machine slept or was off.
-    @exclusivity(unchecked) var timeAway: Nanoseconds = 0
-    /// The most that a fault has set a wall clock off.
+    @exclusivity(unchecked) var offlineTime: Nanoseconds = 0
+    /// The largest offset that a fault has given a wall clock.
     @exclusivity(unchecked) var greatestSkew: Nanoseconds = 0
-    /// What the machine's monotonic clock is ahead of virtual time; it wraps around.
+    /// The wrapping offset of the monotonic clock from virtual time.
     @exclusivity(unchecked) var uptimeLead: UInt64
-    /// What is to be done later, by number; none of it may hold the world.
-    private var errands: [Int: () -> Void] = [:]
-    private var errandCount = 0
+    /// The scheduled closures by number, which must not retain the world.
+    private var tasks: [Int: () -> Void] = [:]
+    private var taskCount = 0
     /// Set to leave the loop after the current entry.
     @exclusivity(unchecked) var isStopped = false
     /// Called after every 4,096 events.
     var onProgress: (() -> Void)?
 
-    /// Virtual time begins here: zero means "never" in places.
+    /// The start of virtual time, which is nonzero because zero sometimes means "never".
     static let start = Instant(nanoseconds: 1_000_000_000)
 
-    /// How much happened.
+    /// Activity counters.
     struct Counts {
-        /// Events that nodes took in, and entries of the agenda that were none.
+        /// The number of node events plus queue entries processed.
         var events: UInt64 = 0
         var turns: UInt64 = 0
         var frames: UInt64 = 0
@@ -99,14 +98,14 @@ final class World {
         self.uptimeLead = plan.uptime
         self.layout = plan.layout
         self.regionOfNode = plan.regionOfNode
-        self.turnOfRegion = plan.regions.map { _ in 0 }
+        self.roundRobinIndex = plan.regions.map { _ in 0 }
         var root = SplitMix64(seed: seed)
         self.nodeRandom = SplitMix64(seed: root.next())
         self.networkRandom = SplitMix64(seed: root.next())
         self.diskRandom = SplitMix64(seed: root.next())
         self.turnRandom = SplitMix64(seed: root.next())
-        self.functions = FunctionStage(seed: root.next())
-        self.vault = VaultStage(seed: root.next())
+        self.functions = SimulatedTriggerFunctions(seed: root.next())
+        self.backupStore = SimulatedBackupStore(seed: root.next())
         for member in self.layout.members {
             let index = Int(member.id.index)
             self.machines.append(
@@ -114,7 +113,7 @@ final class World {
                     index: index,
                     region: member.region,
                     disk: self.emptyDisk(of: index),
-                    clock: WallClock(plan.clocks[index], since: Self.start, grain: plan.clockGrain)
+                    clock: WallClock(plan.clocks[index], since: Self.start, resolution: plan.clockGrain)
                 )
             )
         }
@@ -123,15 +122,15 @@ final class World {
         for from in 0..<count {
             for to in 0..<count {
                 let settings = plan.links[self.regionOfNode[from]][self.regionOfNode[to]]
-                let path = Path(from: from, to: to, settings, seed: self.networkRandom.next())
+                let path = NetworkPath(from: from, to: to, settings, seed: self.networkRandom.next())
                 if plan.streams == .bytes, from != to {
-                    path.wire = ByteStream(ownHello: self.hello(of: to))
+                    path.wire = ByteStream(ownHello: self.helloFrame(of: to))
                 }
                 self.paths.append(path)
             }
         }
         for machine in self.machines {
-            if self.census.isListed(machine.index) {
+            if self.membership.isListed(machine.index) {
                 self.boot(machine)
             } else {
                 machine.downReasons = 1
@@ -139,127 +138,128 @@ final class World {
         }
     }
 
-    /// A disk with chance of its own, so that the cluster's does not depend on what lies there.
-    func emptyDisk(of index: Int) -> Disk {
-        Disk(losesPower: self.losesPower, seed: self.now.nanoseconds &+ UInt64(index))
+    /// Returns a disk with its own generator, so that its contents do not shift the cluster's
+    /// draws.
+    func emptyDisk(of index: Int) -> SimulatedDisk {
+        SimulatedDisk(losesPower: self.losesPower, seed: self.now.nanoseconds &+ UInt64(index))
     }
 
-    /// Of the path from one node to another.
-    func place(_ from: Int, _ to: Int) -> Int {
+    /// Returns the index of the path from one node to another.
+    func pathIndex(_ from: Int, _ to: Int) -> Int {
         precondition(to < self.machines.count, "it would be a path of the next sender")
         return from * self.machines.count + to
     }
 
-    func sender(of place: Int) -> Int { place / self.machines.count }
-    func receiver(of place: Int) -> Int { place % self.machines.count }
+    func sender(of index: Int) -> Int { index / self.machines.count }
+    func receiver(of index: Int) -> Int { index % self.machines.count }
 
     func name(_ node: Int) -> String { self.layout.members[node].name }
 
     // MARK: Time
 
-    /// What the monotonic clock of all nodes shows.
+    /// The reading of the monotonic clock that all nodes share.
     var uptime: Instant { Instant(nanoseconds: self.now.nanoseconds &+ self.uptimeLead) }
 
-    /// What a wall clock shows that is right.
-    var exactTime: UInt64 { WallClock.epoch + self.timeAway + self.now.nanoseconds }
+    /// The true wall-clock time.
+    var exactTime: UInt64 { WallClock.epoch + self.offlineTime + self.now.nanoseconds }
 
-    /// Lets happen what is due by an instant; the clock then shows it, unless stopped earlier.
+    /// Processes all events due by an instant and advances the clock to it, unless stopped earlier.
     func run(until end: Instant) {
         self.isStopped = false
-        while !self.isStopped, let entry = self.agenda.pop(by: end.nanoseconds) {
+        while !self.isStopped, let entry = self.eventQueue.pop(by: end.nanoseconds) {
             precondition(entry.at >= self.now.nanoseconds, "time does not go back")
-            while self.nextMoment.nanoseconds <= entry.at {
-                self.now = self.nextMoment
-                self.observer?.moment()
+            while self.nextSampleAt.nanoseconds <= entry.at {
+                self.now = self.nextSampleAt
+                self.observer?.takeSample()
             }
             if self.isStopped { break }
             self.now = Instant(nanoseconds: entry.at)
             self.counts.events += 1
-            self.happen(entry)
+            self.dispatch(entry)
             if self.counts.events.isMultiple(of: 4_096) { self.onProgress?() }
         }
         if !self.isStopped { self.now = end }
     }
 
-    /// Does something at an instant, between two turns.
-    func at(_ instant: Instant, _ errand: @escaping () -> Void) {
-        self.errandCount += 1
-        self.errands[self.errandCount] = errand
-        self.agenda.plan(.errand, self.errandCount, at: instant)
+    /// Runs a closure at an instant, between two turns.
+    func schedule(at instant: Instant, _ task: @escaping () -> Void) {
+        self.taskCount += 1
+        self.tasks[self.taskCount] = task
+        self.eventQueue.schedule(.task, self.taskCount, at: instant)
     }
 
-    func after(_ span: Nanoseconds, _ errand: @escaping () -> Void) {
-        self.at(self.now + span, errand)
+    func after(_ span: Nanoseconds, _ task: @escaping () -> Void) {
+        self.schedule(at: self.now + span, task)
     }
 
-    private func happen(_ entry: Agenda.Entry) {
-        let (number, life) = (Int(entry.number), entry.life)
+    private func dispatch(_ entry: SimulationEventQueue.Entry) {
+        let (number, processEpoch) = (Int(entry.number), entry.processEpoch)
         switch entry.kind {
-        case .frame: self.framesDue(number)
-        case .tick: self.ticked(self.machines[number], life: life)
-        case .turn: self.turnDue(self.machines[number], life: life)
-        case .synced: self.syncDone(self.machines[number], life: life)
-        case .retryCommit: self.retryCommit(self.machines[number], life: life)
-        case .chunk: self.chunksDue(number)
-        case .dial: self.dial(number, life: life)
+        case .frame: self.deliverDueFrames(number)
+        case .tick: self.handleTick(self.machines[number], processEpoch: processEpoch)
+        case .turn: self.runScheduledTurn(self.machines[number], processEpoch: processEpoch)
+        case .synced: self.finishSync(self.machines[number], processEpoch: processEpoch)
+        case .retryCommit: self.retryCommit(self.machines[number], processEpoch: processEpoch)
+        case .chunk: self.readDueChunks(number)
+        case .dial: self.dial(number, processEpoch: processEpoch)
         case .flushDisk: self.machines[number].disk.files.writeBack()
         case .functionEnds: self.functionEnded(number)
         case .appended:
-            if let (event, machine) = self.vault.end(number, self.machines) {
-                self.put(event, to: machine)
+            if let (event, machine) = self.backupStore.finishAppend(number, machines: self.machines) {
+                self.enqueue(event, to: machine)
             }
-        case .errand: self.errands.removeValue(forKey: number)?()
+        case .task: self.tasks.removeValue(forKey: number)?()
         case .health: self.checkHealth()
         case .request, .arrival, .deadline, .retry, .faultBegins, .faultEnds, .script:
-            self.observer?.happened(entry.kind, number)
+            self.observer?.handleEvent(entry.kind, number)
         }
     }
 
-    private func ticked(_ machine: Machine, life: UInt32) {
-        guard machine.life == life, machine.isAlive, machine.tickAt <= self.now else { return }
+    private func handleTick(_ machine: Machine, processEpoch: UInt32) {
+        guard machine.processEpoch == processEpoch, machine.isAlive, machine.tickAt <= self.now else { return }
         machine.tickAt = .distantFuture
         // A paused process gets its tick when it resumes.
         guard !machine.isPaused else { return }
         machine.tickCount += 1
-        self.trace.note(self.now, machine.index, .tick, 0)
-        self.put(.tick, to: machine)
+        self.trace.record(at: self.now, node: machine.index, .tick, detail: 0)
+        self.enqueue(.tick, to: machine)
     }
 
     /// Plans a tick for the node's deadline, unless an earlier one is planned or in the inbox.
-    private func planTick(_ machine: Machine) {
+    private func scheduleTick(_ machine: Machine) {
         guard let deadline = machine.process?.loop.nextTick(now: self.uptime) else { return }
         let at = self.now + deadline.since(self.uptime)
         guard at < machine.tickAt, !machine.inbox.contains(where: \.isTick) else { return }
         machine.tickAt = at
-        self.agenda.plan(.tick, machine.index, machine.life, at: at)
+        self.eventQueue.schedule(.tick, machine.index, machine.processEpoch, at: at)
     }
 
     // MARK: Turns
 
-    /// An event is ready for a machine; a turn takes all that are ready when it begins.
-    func put(_ event: consuming Event, to machine: Machine) {
+    /// Adds an event to a machine's inbox, all of which its next turn handles.
+    func enqueue(_ event: consuming Event, to machine: Machine) {
         machine.inbox.append(event)
         self.wake(machine)
     }
 
-    /// Sees to it that what is in the inbox is taken in as soon as the process can.
+    /// Runs a turn now, or schedules one for when the process is free.
     func wake(_ machine: Machine) {
-        guard machine.turns, !machine.isTurnPlanned else { return }
+        guard machine.isRunnable, !machine.isTurnPlanned else { return }
         if machine.busyUntil > self.now {
             machine.isTurnPlanned = true
-            self.agenda.plan(.turn, machine.index, machine.life, at: machine.busyUntil)
+            self.eventQueue.schedule(.turn, machine.index, machine.processEpoch, at: machine.busyUntil)
         } else {
-            self.turn(machine)
+            self.runTurn(machine)
         }
     }
 
-    private func turnDue(_ machine: Machine, life: UInt32) {
-        guard machine.life == life, machine.isAlive else { return }
+    private func runScheduledTurn(_ machine: Machine, processEpoch: UInt32) {
+        guard machine.processEpoch == processEpoch, machine.isAlive else { return }
         machine.isTurnPlanned = false
-        if machine.turns, !machine.inbox.isEmpty { self.turn(machine) }
+        if machine.isRunnable, !machine.inbox.isEmpty { self.runTurn(machine) }
     }
 
-    private func turn(_ machine: Machine) {
+    private func runTurn(_ machine: Machine) {
         guard let process = machine.process else { return }
         let wall = machine.clock.now(self.now)
         self.counts.turns += 1
@@ -277,7 +277,7 @@ final class World {
         }
         guard !process.loop.isStalled else { return }
         process.loop.endTurn(now: self.uptime, wall: wall)
-        self.observer?.decided(machine)
+        self.observer?.willCommitTurn(machine)
         self.commit(machine, process)
     }
 
@@ -287,42 +287,42 @@ final class World {
             return self.finishTurn(machine, process)
         }
         guard process.storage.pendingBytes > 0 else { return self.finishTurn(machine, process) }
-        if machine.disk.files.refusal == nil, let delay = self.syncDelay(machine) {
+        if machine.disk.files.writeError == nil, let delay = self.syncDelay(machine) {
             machine.isSyncing = true
-            self.agenda.plan(.synced, machine.index, machine.life, at: self.now + delay)
+            self.eventQueue.schedule(.synced, machine.index, machine.processEpoch, at: self.now + delay)
             return
         }
-        self.write(machine, process)
+        self.writeToDisk(machine, process)
     }
 
     /// How long the turn's sync takes; nil for no time at all.
     private func syncDelay(_ machine: Machine) -> Nanoseconds? {
-        var delay = machine.slowness
+        var delay = machine.extraSyncDelay
         if self.plan.durability == .disk, self.plan.syncTime > 0 {
             delay += self.plan.syncTime / 2 + self.diskRandom.below(self.plan.syncTime)
         }
         return delay > 0 ? delay : nil
     }
 
-    private func syncDone(_ machine: Machine, life: UInt32) {
-        guard machine.life == life, let process = machine.process else { return }
+    private func finishSync(_ machine: Machine, processEpoch: UInt32) {
+        guard machine.processEpoch == processEpoch, let process = machine.process else { return }
         guard !machine.isPaused else {
             // A paused process goes on from here when it is resumed.
-            return self.agenda.plan(.synced, machine.index, life, at: self.now + .milliseconds(10))
+            return self.eventQueue.schedule(.synced, machine.index, processEpoch, at: self.now + .milliseconds(10))
         }
         machine.isSyncing = false
-        self.write(machine, process)
+        self.writeToDisk(machine, process)
         if !machine.inbox.isEmpty { self.wake(machine) }
     }
 
-    private func write(_ machine: Machine, _ process: Machine.Process) {
+    private func writeToDisk(_ machine: Machine, _ process: Machine.Process) {
         do throws(StoreError) {
             let isSynced =
                 self.plan.durability == .disk
                 && process.loop.node.settings.bug != .acknowledgedBeforeSync
             try process.storage.commit(sync: isSynced)
         } catch {
-            return self.stalled(machine, process)
+            return self.handleCommitFailure(machine, process)
         }
         self.finishTurn(machine, process)
     }
@@ -331,8 +331,8 @@ final class World {
         var effects: [Effect] = []
         swap(&effects, &self.effectScratch)
         process.loop.committed(now: self.uptime, into: &effects)
-        self.observer?.committed(machine)
-        self.trace.note(self.now, machine.index, .turn, UInt64(effects.count))
+        self.observer?.didCommitTurn(machine)
+        self.trace.record(at: self.now, node: machine.index, .turn, detail: UInt64(effects.count))
         if !effects.isEmpty {
             // The buffer lends each effect, which the array's own subscript would copy.
             effects.withUnsafeBufferPointer { effects in
@@ -345,11 +345,11 @@ final class World {
             return self.storeFailed(machine, failure)
         }
         if self.plan.streams == .bytes { self.flushStreams(of: machine) }
-        self.planTick(machine)
-        self.observer?.turned(machine)
+        self.scheduleTick(machine)
+        self.observer?.didFinishTurn(machine)
     }
 
-    // MARK: A disk that refuses
+    // MARK: Failed disk writes
 
     /// Offers the inbox to a stalled loop, and fails the client requests that the loop rejects.
     @inline(never)
@@ -360,38 +360,38 @@ final class World {
             let event = events.removeFirst()
             let isTaken = process.loop.offer(event, now: self.uptime, wall: wall)
             if !isTaken, case .operation(_, .client(let id)) = event {
-                self.answered(machine, id, .failure(.internalServer))
+                self.respond(from: machine, to: id, with: .failure(.internalServer))
             }
         }
     }
 
-    private func stalled(_ machine: Machine, _ process: Machine.Process) {
+    private func handleCommitFailure(_ machine: Machine, _ process: Machine.Process) {
         if !machine.isSuspended {
             machine.isSuspended = true
             self.suspendStreams(of: machine)
         }
         for id in process.loop.commitFailed() {
-            self.answered(machine, id, .failure(.internalServer))
+            self.respond(from: machine, to: id, with: .failure(.internalServer))
         }
         let at = self.now + .milliseconds(500)
-        self.agenda.plan(.retryCommit, machine.index, machine.life, at: at)
+        self.eventQueue.schedule(.retryCommit, machine.index, machine.processEpoch, at: at)
     }
 
-    private func retryCommit(_ machine: Machine, life: UInt32) {
-        guard machine.life == life, let process = machine.process, process.loop.isStalled else {
+    private func retryCommit(_ machine: Machine, processEpoch: UInt32) {
+        guard machine.processEpoch == processEpoch, let process = machine.process, process.loop.isStalled else {
             return
         }
         guard !machine.isPaused else {
             let at = self.now + .milliseconds(500)
-            return self.agenda.plan(.retryCommit, machine.index, life, at: at)
+            return self.eventQueue.schedule(.retryCommit, machine.index, processEpoch, at: at)
         }
         do throws(StoreError) {
             try process.storage.commit(sync: self.plan.durability == .disk)
         } catch {
-            return self.stalled(machine, process)
+            return self.handleCommitFailure(machine, process)
         }
         self.finishTurn(machine, process)
-        guard machine.isSuspended, machine.life == life else { return }
+        guard machine.isSuspended, machine.processEpoch == processEpoch else { return }
         machine.isSuspended = false
         self.dialAll(from: machine)
     }
@@ -403,8 +403,8 @@ final class World {
         guard case .send(let message, let node) = effect else {
             return self.performOther(effect, of: machine)
         }
-        self.trace.note(message, self.now, machine.index, Int(node.index))
-        self.send(.message(message), machine.index, Int(node.index))
+        self.trace.record(message, at: self.now, from: machine.index, to: Int(node.index))
+        self.send(.message(message), from: machine.index, to: Int(node.index))
     }
 
     /// Performs an effect other than a message; these are rarer and need a large stack frame.
@@ -412,75 +412,75 @@ final class World {
     private func performOther(_ effect: Effect, of machine: Machine) {
         switch effect {
         case .send: preconditionFailure("messages are sent directly")
-        case .answer(.client(let id), let answer):
-            self.answered(machine, id, answer)
-        case .answer(.peer(let node, let call), let answer):
-            self.send(.answer(answer, call: call), machine.index, Int(node.index))
-        case .answer(.statement, _), .answer(.asker, _):
+        case .respond(.client(let id), let response):
+            self.respond(from: machine, to: id, with: response)
+        case .respond(.peer(let node, let call), let response):
+            self.send(.response(response, call: call), from: machine.index, to: Int(node.index))
+        case .respond(.statement, _), .respond(.peerStatement, _):
             preconditionFailure("answered inside the core")
-        case .handOver(_, let operation, let node, let call):
-            self.send(.operation(operation, call: call), machine.index, Int(node.index))
+        case .forward(_, let operation, let node, let call):
+            self.send(.operation(operation, call: call), from: machine.index, to: Int(node.index))
         case .adoptIncarnation(let incarnation):
-            self.adopt(incarnation, machine)
-        case .call(let call):
-            if let caller = self.caller { return caller(call, machine.index) }
-            let (place, delay) = self.functions.begin(call, on: machine)
-            self.agenda.plan(.functionEnds, place, at: self.now + delay)
-        case .complaint(let text): self.refusals.append("\(self.name(machine.index)): \(text)")
+            self.adoptIncarnation(incarnation, on: machine)
+        case .invokeFunction(let call):
+            if let caller = self.functionCallHandler { return caller(call, machine.index) }
+            let (index, delay) = self.functions.beginCall(call, on: machine)
+            self.eventQueue.schedule(.functionEnds, index, at: self.now + delay)
+        case .logWarning(let text): self.rejections.append("\(self.name(machine.index)): \(text)")
         case .archive(let write):
-            let (number, delay) = self.vault.begin(write, on: machine)
-            self.agenda.plan(.appended, number, at: self.now + delay)
-        case .endCall(let id): self.functions.abandon(id, on: machine.index)
+            let (number, delay) = self.backupStore.beginAppend(write, on: machine)
+            self.eventQueue.schedule(.appended, number, at: self.now + delay)
+        case .cancelInvocation(let id): self.functions.abandon(id, on: machine.index)
         case .probed: break
         case .servedStale(let id): self.onFaultEffect?(.servedStale(id))
         case .delivered(let number, let result): self.onFaultEffect?(.delivered(number, result))
         }
     }
 
-    private func functionEnded(_ place: Int) {
-        let call = self.functions.end(place)
+    private func functionEnded(_ index: Int) {
+        let call = self.functions.finishCall(index)
         let machine = self.machines[call.machine]
-        guard machine.life == call.life, machine.isAlive else { return }
-        self.put(.answered(call.id, call.answer), to: machine)
+        guard machine.processEpoch == call.processEpoch, machine.isAlive else { return }
+        self.enqueue(.functionReturned(call.id, call.response), to: machine)
     }
 
     /// One more draw of every generator.
-    func unseed() -> UInt64 {
+    func randomFingerprint() -> UInt64 {
         self.nodeRandom.next() ^ self.networkRandom.next() ^ self.diskRandom.next()
             ^ self.turnRandom.next()
     }
 
-    private func answered(_ machine: Machine, _ id: RequestID, _ answer: Answer) {
-        self.observer?.answered(id, by: machine, self.relays.resolved(answer))
+    private func respond(from machine: Machine, to id: RequestID, with response: OperationOutcome) {
+        self.observer?.didRespond(id, by: machine, self.relays.resolved(response))
     }
 }
 
-/// Who hears of what happens in a ``World``.
+/// Receives the events of a ``World``.
 protocol WorldObserver: AnyObject {
-    /// An entry of the agenda that is not the world's own.
-    func happened(_ kind: Agenda.Kind, _ number: Int)
-    func answered(_ id: RequestID, by machine: Machine, _ answer: Answer)
-    /// A machine ends a turn, of which nothing is on its disk or has left yet.
-    func decided(_ machine: Machine)
-    /// The turn is on its disk, and nothing of it has left yet.
-    func committed(_ machine: Machine)
+    /// Handles a queue entry that the observer scheduled.
+    func handleEvent(_ kind: SimulationEventQueue.Kind, _ number: Int)
+    func didRespond(_ id: RequestID, by machine: Machine, _ response: OperationOutcome)
+    /// Called at the end of a turn, before anything is persisted or sent.
+    func willCommitTurn(_ machine: Machine)
+    /// Called after a turn is persisted, before anything is sent.
+    func didCommitTurn(_ machine: Machine)
     /// A machine finished a turn.
-    func turned(_ machine: Machine)
+    func didFinishTurn(_ machine: Machine)
     /// The process of a machine died, or its store failed.
-    func died(_ machine: Machine)
-    func started(_ machine: Machine)
-    /// A moment is to be filmed.
-    func moment()
+    func processDied(_ machine: Machine)
+    func processStarted(_ machine: Machine)
+    /// Called when a sample is due.
+    func takeSample()
 }
 
-/// What travels through a core that sees only bytes: the bytes are a number here.
+/// Replaces operations and responses with numeric tickets, since the core forwards only bytes.
 struct RelayTable {
-    private var answers: [UInt64: Answer] = [:]
+    private var responses: [UInt64: OperationOutcome] = [:]
     private var operations: [UInt64: DynamoAPI.Operation] = [:]
     private var next: UInt64 = 0
 
-    mutating func ticket(for answer: Answer) -> [UInt8] {
-        self.answers[self.next] = answer
+    mutating func ticket(for response: OperationOutcome) -> [UInt8] {
+        self.responses[self.next] = response
         return self.nextTicket()
     }
 
@@ -489,11 +489,11 @@ struct RelayTable {
         return self.nextTicket()
     }
 
-    mutating func resolved(_ answer: Answer) -> Answer {
-        guard case .relayed(_, _, let body) = answer, let ticket = Self.number(body) else {
-            return answer
+    mutating func resolved(_ response: OperationOutcome) -> OperationOutcome {
+        guard case .relayed(_, _, let body) = response, let ticket = Self.number(body) else {
+            return response
         }
-        return self.answers.removeValue(forKey: ticket) ?? answer
+        return self.responses.removeValue(forKey: ticket) ?? response
     }
 
     mutating func operation(_ request: [UInt8]) -> DynamoAPI.Operation? {

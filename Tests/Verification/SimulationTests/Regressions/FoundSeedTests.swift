@@ -10,8 +10,8 @@ import Testing
         var seconds: UInt64
         var mistake: String
         /// As it was drawn when the seed was found.
-        var tables = Swarm.Tables.plain
-        var requests = Swarm.Requests.single
+        var tables = ScenarioGenerator.Tables.plain
+        var requests = ScenarioGenerator.Requests.single
         /// Found when disks were lost, and tables made and changed in several manners.
         var isRecent = false
         var testDescription: String { "seed \(self.seed): \(self.mistake)" }
@@ -108,16 +108,16 @@ import Testing
 
     @Test("it is good now", arguments: Self.found)
     func isGood(_ found: Found) {
-        var given = Swarm.Given()
+        var given = ScenarioGenerator.Overrides()
         given.duration = .seconds(found.seconds)
         given.tables = found.tables
         given.requests = found.requests
         var options = SimulationOptions()
         options.checksInvariants = true
-        var scenario = Swarm.scenario(seed: found.seed, given)
+        var scenario = ScenarioGenerator.scenario(seed: found.seed, given)
         if !found.isRecent {
-            scenario.faults.removeAll { FaultKind.late.contains($0.fault.kind) }
-            scenario.churn?.manner = .free
+            scenario.faults.removeAll { FaultKind.drawnLast.contains($0.fault.kind) }
+            scenario.churn?.strategy = .free
         }
         let report = Simulator.run(scenario, options)
         #expect(report.failures.isEmpty, "seed \(found.seed): \(report.failures)")
@@ -127,7 +127,7 @@ import Testing
     @Test("failures are told apart by what is said, not by where")
     func signatures() {
         func signature(_ text: String) -> String {
-            Failure(source: .liveness, text: text, at: .zero).signature
+            SimulationFailure(source: .liveness, text: text, at: .zero).signature
         }
         let late = "writes are not in all of these regions within 60s"
         #expect(signature("us-east-1, eu-west-1: \(late)") == signature("us-east-1: \(late)"))

@@ -4,15 +4,15 @@ import Testing
 
 /// Regions that leave a table and join it again, with what once went wrong there.
 @Suite("Regions that come and go") struct MembershipTests {
-    static func report(_ seed: UInt64, _ kinds: [FaultKind]) -> Report {
-        var given = Swarm.Given()
+    static func report(_ seed: UInt64, _ kinds: [FaultKind]) -> SimulationReport {
+        var given = ScenarioGenerator.Overrides()
         given.duration = .seconds(10)
         given.rate = 20
         given.tables = .plain
         given.faults = .kinds(kinds)
         var options = SimulationOptions()
         options.checksInvariants = true
-        return Simulator.run(Swarm.scenario(seed: seed, given), options)
+        return Simulator.run(ScenarioGenerator.scenario(seed: seed, given), options)
     }
 
     /// Of `atoll sim --seed 1120 --for 20s`: a region's former cursor was taken for its new one, so
@@ -30,14 +30,14 @@ import Testing
     /// Judged as if it had never been away, it had lost an update.
     @Test("it may know less than before it left")
     func comesBackWithLess() {
-        var given = Swarm.Given()
+        var given = ScenarioGenerator.Overrides()
         given.duration = .seconds(10)
         given.rate = 60
         given.tables = .full
         given.faults = .kinds([.rejoin, .replication])
         let regions = Array(ClusterPlan.regionNames.prefix(3))
         given.plan = ClusterPlan(name: "3x3", regions: regions, nodesPerRegion: 3)
-        let report = Simulator.run(Swarm.scenario(seed: 55, given), SimulationOptions())
-        #expect(report.judged && report.isGood, "\(report.failures) \(report.doubts)")
+        let report = Simulator.run(ScenarioGenerator.scenario(seed: 55, given), SimulationOptions())
+        #expect(report.isHistoryChecked && report.isGood, "\(report.failures) \(report.inconclusiveReasons)")
     }
 }

@@ -14,7 +14,7 @@ struct CSVColumn {
             self.line = line
         }
 
-        var description: String { "\(CSVValue.shown(self.text[...])) in line \(self.line)" }
+        var description: String { "\(CSVValue.quoted(self.text[...])) in line \(self.line)" }
     }
 
     let name: String
@@ -101,19 +101,17 @@ struct CSVColumn {
         }
     }
 
-    /// Returns the column's type, and a remark on the value that decided it if that may surprise.
+    /// Returns the column's type, and a warning about the deciding value if it may surprise.
     ///
-    /// - Parameters:
-    ///   - mayGroup: whether the rest of the file suggests that a point groups thousands.
-    ///   - isFromConsole: whether the file is an export of the DynamoDB console.
-    /// - Returns: the type and the remark.
-    func verdict(mayGroup: Bool, isFromConsole: Bool) -> (type: ColumnType, remark: String?) {
+    /// `mayGroup` is true if the rest of the file suggests that a point groups thousands.
+    /// `isFromConsole` is true for an export of the DynamoDB console.
+    func inferredType(mayGroup: Bool, isFromConsole: Bool) -> (type: ColumnType, warning: String?) {
         let name = Escape.terminal(self.name, max: 40)
         let hasOnlyDocuments = self.documents == self.values
         if let declared = self.declared {
             let type = ColumnType(console: declared)
             let isMixed = type == .dynamoDBJSON && !hasOnlyDocuments
-            let count = Figures.count(self.values - self.documents, "value")
+            let count = DisplayFormat.count(self.values - self.documents, "value")
             return (type, isMixed ? "\(name): \(count) not in DynamoDB JSON, kept as text" : nil)
         }
         if self.documents > 0, isFromConsole || hasOnlyDocuments && self.hasTypedDocument {
@@ -121,7 +119,7 @@ struct CSVColumn {
         }
         guard self.values > 0 else { return (.string, nil) }
         if self.booleans == self.values { return (self.hasBlank ? .string : .boolean, nil) }
-        if self.numbers == self.values { return self.numberVerdict(name, mayGroup: mayGroup) }
+        if self.numbers == self.values { return self.inferredNumberType(name, mayGroup: mayGroup) }
         let isBoolean = self.booleans > self.numbers + self.nearNumbers
         let alike = isBoolean ? self.booleans : self.numbers + self.nearNumbers
         guard alike > 0, (alike + self.nullMarkers) * 2 >= self.values,
@@ -132,13 +130,13 @@ struct CSVColumn {
         return (.string, "\(name) is inferred as string, not \(kind), because of \(cell); \(fix)")
     }
 
-    private func numberVerdict(_ name: String, mayGroup: Bool) -> (ColumnType, String?) {
+    private func inferredNumberType(_ name: String, mayGroup: Bool) -> (ColumnType, String?) {
         if let cell = self.firstGrouped, !self.hasDecimalPoint, !self.hasUngroupedThousands {
             let fix = "set --decimal point or --decimal comma"
-            let doubt = "the point of \(cell) may group thousands; \(fix)"
-            if mayGroup { return (.string, "\(name) is inferred as string: \(doubt)") }
+            let ambiguity = "the point of \(cell) may group thousands; \(fix)"
+            if mayGroup { return (.string, "\(name) is inferred as string: \(ambiguity)") }
             if self.firstPadded != nil {
-                return (.number, "\(name) is inferred as number, but \(doubt)")
+                return (.number, "\(name) is inferred as number, but \(ambiguity)")
             }
         }
         // Prices have a fixed number of decimals; versions such as 1.9 and 1.10 do not.

@@ -3,7 +3,7 @@ import UserText
 
 /// The dialect and the header of a CSV file, from the user's flags and the first rows.
 ///
-/// Every guess that changes the result adds a remark with the flag that overrides it.
+/// Every guess that changes the result adds a warning with the flag that overrides it.
 struct CSVLayout {
     private typealias Record = CSVRecords.Record
 
@@ -20,9 +20,9 @@ struct CSVLayout {
     private(set) var isHeaderQuoted = false
     /// Whether the rows end with delimiters that the header lacks.
     private(set) var hasTrailingDelimiters = false
-    private(set) var remarks: [String] = []
+    private(set) var warnings: [String] = []
 
-    init(_ input: Input, _ options: CSVOptions) throws(ClusterError) {
+    init(_ input: ImportInput, _ options: CSVOptions) throws(ClusterError) {
         self.dialect = try Self.dialect(input, options)
         if options.hasQuotes == nil, self.dialect.delimiter == 0x09 { try self.detectQuotes(input) }
         var rows = try Self.sample(input, self.dialect)
@@ -38,7 +38,7 @@ struct CSVLayout {
                 || untrimmed?.fields.dropFirst().allSatisfy({ $0.first == 0x20 }) == true
         {
             self.dialect.trimsSpaces = true
-            self.remarks.append("spaces around fields are trimmed; to keep them: --spaces keep")
+            self.warnings.append("spaces around fields are trimmed; to keep them: --spaces keep")
         }
         let row = self.dialect.trimsSpaces ? first : untrimmed ?? first
         try Self.validate(row, in: input, isHeader: options.hasHeader)
@@ -53,14 +53,14 @@ struct CSVLayout {
         if options.hasHeader, options.skippedLines == nil,
             let value = row.fields.first(where: CSVValue.resemblesData)
         {
-            self.remarks.append(
-                "line \(row.line) is read as the header, but \(CSVValue.shown(value)) looks like "
+            self.warnings.append(
+                "line \(row.line) is read as the header, but \(CSVValue.quoted(value)) looks like "
                     + "data; if the file has no header: --no-header"
             )
         }
     }
 
-    private static func validate(_ row: Record, in input: Input, isHeader: Bool)
+    private static func validate(_ row: Record, in input: ImportInput, isHeader: Bool)
         throws(ClusterError)
     {
         func failure(_ message: String, _ hint: String, at position: TextPosition? = nil)
@@ -69,12 +69,12 @@ struct CSVLayout {
             let position = position ?? TextPosition(line: row.line)
             return ClusterError(InputError(input.name, at: position, message, hint: hint))
         }
-        if let refusal = row.failure {
-            throw failure(refusal.reason, "To skip lines before the header: --skip-rows N")
+        if let rejection = row.failure {
+            throw failure(rejection.reason, "To skip lines before the header: --skip-rows N")
         }
         guard row.fields.count <= CSVRecords.columnsMax else {
             throw failure(
-                "more than \(Figures.grouped(CSVRecords.columnsMax)) columns",
+                "more than \(DisplayFormat.grouped(CSVRecords.columnsMax)) columns",
                 "Check --delimiter, or convert the file to JSON lines."
             )
         }
@@ -86,7 +86,7 @@ struct CSVLayout {
 
     /// Returns the first rows that have a value.
     private static func sample(
-        _ input: Input,
+        _ input: ImportInput,
         _ dialect: CSVRecords.Dialect,
         rows max: Int = sampleRows
     )
@@ -110,7 +110,7 @@ struct CSVLayout {
 
     // MARK: Dialect
 
-    private static func dialect(_ input: Input, _ options: CSVOptions) throws(ClusterError)
+    private static func dialect(_ input: ImportInput, _ options: CSVOptions) throws(ClusterError)
         -> CSVRecords.Dialect
     {
         let start = try InputStream(input).next() ?? []
@@ -156,14 +156,14 @@ struct CSVLayout {
         }
         guard let candidate else { return }
         let word = candidate == 0x09 ? "tab" : Escape.shell(String(utf8: [candidate]))
-        self.remarks.append(
+        self.warnings.append(
             "the file is read as one column; if it has more: --delimiter \(word), and "
                 + "--skip-rows N for a title"
         )
     }
 
     /// Decides whether a tab-separated file quotes its fields, as Excel does and databases do not.
-    private mutating func detectQuotes(_ input: Input) throws(ClusterError) {
+    private mutating func detectQuotes(_ input: ImportInput) throws(ClusterError) {
         let stream = InputStream(input)
         var hasQuote = false
         while !hasQuote, let piece = try stream.next() { hasQuote = piece.contains(0x22) }
@@ -184,7 +184,7 @@ struct CSVLayout {
         guard let firstLine, literal > quoting else { return }
         self.dialect.hasQuotes = false
         guard isAffected else { return }
-        self.remarks.append(
+        self.warnings.append(
             "quotes are read as text because of line \(firstLine); if they enclose fields: "
                 + "--quote double"
         )
@@ -217,18 +217,18 @@ struct CSVLayout {
         return isApart || isPhrase || hasDataBelow && isNarrow ? index : nil
     }
 
-    /// Returns the number of title rows, and adds a remark on them.
+    /// Returns the number of title rows, and adds a warning about them.
     private mutating func skipTitles(in rows: [Record]) -> Int {
         guard let index = Self.firstFullRow(in: rows), index > 0 else { return 0 }
-        let (title, line) = (CSVValue.shown(rows[0].fields.first ?? []), rows[index].line)
+        let (title, line) = (CSVValue.quoted(rows[0].fields.first ?? []), rows[index].line)
         guard let count = Self.titleCount(in: rows) else {
-            self.remarks.append(
+            self.warnings.append(
                 "line \(rows[0].line) is read as the header, but names fewer columns than line "
                     + "\(line) has; if it is a title: --skip-rows \(line - 1)"
             )
             return 0
         }
-        self.remarks.append(
+        self.warnings.append(
             "line \(line) is read as the header, and the title \(title) above it is skipped; "
                 + "to choose another line: --skip-rows N"
         )

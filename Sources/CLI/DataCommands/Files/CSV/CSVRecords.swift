@@ -33,7 +33,7 @@ final class CSVRecords {
         var hasBareQuote = false
         /// Whether a quoted field continues on another line.
         var spansLines = false
-        var failure: Refusal?
+        var failure: RowRejection?
 
         /// The number of fields up to the last one that is not empty.
         var width: Int { self.fields.lastIndex { !$0.isEmpty }.map { $0 + 1 } ?? 0 }
@@ -47,7 +47,7 @@ final class CSVRecords {
     /// Whether the input has ended; the last byte is then a line feed.
     private var isFinished = false
 
-    init(_ input: Input, _ dialect: Dialect) {
+    init(_ input: ImportInput, _ dialect: Dialect) {
         self.dialect = dialect
         self.stream = InputStream(input)
     }
@@ -129,7 +129,7 @@ final class CSVRecords {
                 guard let quoted, index < bytes.count,
                     bytes[index] == dialect.delimiter || self.isLineEnd(bytes[index])
                 else {
-                    record.failure = Refusal("unbalanced quote; if quotes are text: --quote none")
+                    record.failure = RowRejection("unbalanced quote; if quotes are text: --quote none")
                     return self.endOfLine(from: begin)
                 }
                 field = quoted

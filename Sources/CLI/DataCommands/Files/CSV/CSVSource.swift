@@ -5,28 +5,28 @@ import UserText
 /// The rows of a CSV or TSV file.
 ///
 /// Opening the file reads all of it once, because any row can decide a column's type.
-final class CSVSource: Source {
-    private static let typeRemarksMax = 10
+final class CSVSource: ImportSource {
+    private static let typeWarningsMax = 10
 
     let format = FileFormat.csv
     let options: CSVOptions
-    private(set) var remarks: [String]
+    private(set) var warnings: [String]
     private(set) var relations: [Relation] = []
-    private let input: Input
+    private let input: ImportInput
     private let layout: CSVLayout
     private var columns: [CSVColumn] = []
     /// The number of fields that a row must have; the header's last names may be empty.
     private let fieldsMin: Int
 
-    init(_ input: Input, options: CSVOptions) throws(ClusterError) {
+    init(_ input: ImportInput, options: CSVOptions) throws(ClusterError) {
         let layout = try CSVLayout(input, options)
         (self.input, self.options, self.layout) = (input, options, layout)
-        self.remarks = layout.remarks
+        self.warnings = layout.warnings
         self.fieldsMin =
             layout.header.lastIndex { !$0.isEmpty }.map { $0 + 1 } ?? layout.header.count
         self.columns = try self.namedColumns()
         try self.scan()
-        let key = try Sample(self, names: self.columns.map(\.name)).key
+        let key = try ImportRowSample(self, names: self.columns.map(\.name)).key
         self.relations = [Relation(name: Relation.rows, columns: self.typedColumns(), key: key)]
     }
 
@@ -34,7 +34,7 @@ final class CSVSource: Source {
         let records = CSVRecords(self.input, self.layout.dialect)
         while let record = try records.next() {
             guard self.isRow(record), !self.isRepeatedHeader(record) else { continue }
-            let cells = self.refusal(of: record).map { .failure($0) } ?? self.cells(of: record)
+            let cells = self.rejection(of: record).map { .failure($0) } ?? self.cells(of: record)
             guard try take(Row(line: record.line, cells: cells)) else { return }
         }
     }
@@ -51,7 +51,7 @@ final class CSVSource: Source {
             guard let first = positions.updateValue(index, forKey: name) else { continue }
             throw InputStream(self.input).failure(
                 "columns \(first + 1) and \(index + 1) have the same name, "
-                    + CSVValue.shown(Array(name.utf8)[...]),
+                    + CSVValue.quoted(Array(name.utf8)[...]),
                 line: self.layout.headerLine,
                 hint: "Rename one. If this line is not the header: --no-header, or --skip-rows N"
             )
@@ -75,12 +75,12 @@ final class CSVSource: Source {
         }
     }
 
-    /// Passes every value to its column, and remarks on the first row with each kind of problem.
+    /// Passes every value to its column, and warns about the first row with each kind of problem.
     private func scan() throws(ClusterError) {
         enum Problem { case header, encoding, quote, spaces }
         var (columns, seen) = (self.columns, Set<Problem>())
-        func remark(_ problem: Problem, _ text: @autoclosure () -> String) {
-            if seen.insert(problem).inserted { self.remarks.append(text()) }
+        func warnOnce(_ problem: Problem, _ text: @autoclosure () -> String) {
+            if seen.insert(problem).inserted { self.warnings.append(text()) }
         }
         let (dialect, options) = (self.layout.dialect, self.options)
         let records = CSVRecords(self.input, dialect)
@@ -88,21 +88,21 @@ final class CSVSource: Source {
             let line = record.line
             guard self.isRow(record) else { continue }
             guard !self.isRepeatedHeader(record) else {
-                remark(.header, "line \(line) repeats the header; such lines are skipped")
+                warnOnce(.header, "line \(line) repeats the header; such lines are skipped")
                 continue
             }
-            guard self.refusal(of: record) == nil else {
+            guard self.rejection(of: record) == nil else {
                 guard let position = record.invalidUTF8 else { continue }
                 let error = InputError(self.input.name, at: position, "not valid UTF-8", hint: "")
                 let hint = TextEncoding.hint(for: self.input.name, hasOption: true)
-                remark(.encoding, "\(error). \(hint)")
+                warnOnce(.encoding, "\(error). \(hint)")
                 continue
             }
             if options.hasQuotes == nil,
                 record.resemblesRows(of: columns.count, delimiter: dialect.delimiter)
             {
                 let fix = "if quotes are text: --quote none"
-                remark(.quote, "a quote in line \(line) encloses lines that look like rows; \(fix)")
+                warnOnce(.quote, "a quote in line \(line) encloses lines that look like rows; \(fix)")
             }
             let mayBePadded =
                 options.trimsSpaces == nil && !dialect.trimsSpaces && record.quotedFields == 0
@@ -111,7 +111,7 @@ final class CSVSource: Source {
                 columns[index].add(field, line: line, decimal: options.decimal)
                 guard mayBePadded, field.first == 0x20 || field.last == 0x20 else { continue }
                 let fix = "to trim fields: --spaces trim"
-                remark(.spaces, "\(CSVValue.shown(field)) in line \(line) has outer spaces; \(fix)")
+                warnOnce(.spaces, "\(CSVValue.quoted(field)) in line \(line) has outer spaces; \(fix)")
             }
         }
         self.columns = columns
@@ -126,13 +126,13 @@ final class CSVSource: Source {
         let isFromConsole =
             self.layout.isHeaderQuoted && self.columns.contains(where: \.hasTypedDocument)
         let verdicts = self.columns.map {
-            $0.verdict(mayGroup: mayGroup, isFromConsole: isFromConsole)
+            $0.inferredType(mayGroup: mayGroup, isFromConsole: isFromConsole)
         }
-        let remarks = verdicts.compactMap(\.remark)
-        self.remarks += remarks.prefix(Self.typeRemarksMax)
-        if remarks.count > Self.typeRemarksMax {
-            let rest = Figures.count(remarks.count - Self.typeRemarksMax, "more column")
-            self.remarks.append("similar warnings are omitted for \(rest)")
+        let warnings = verdicts.compactMap(\.warning)
+        self.warnings += warnings.prefix(Self.typeWarningsMax)
+        if warnings.count > Self.typeWarningsMax {
+            let rest = DisplayFormat.count(warnings.count - Self.typeWarningsMax, "more column")
+            self.warnings.append("similar warnings are omitted for \(rest)")
         }
         return zip(self.columns, verdicts).map { Relation.Column(name: $0.name, type: $1.type) }
     }
@@ -156,7 +156,7 @@ final class CSVSource: Source {
         return record.fields[0] == header[0] || record.fields[0] == [0xEF, 0xBB, 0xBF] + header[0]
     }
 
-    private func refusal(of record: CSVRecords.Record) -> Refusal? {
+    private func rejection(of record: CSVRecords.Record) -> RowRejection? {
         if let failure = record.failure { return failure }
         let (count, expected) = (record.fields.count, self.columns.count)
         // In a single row, an extra empty field more likely shows a delimiter inside a value.
@@ -165,12 +165,12 @@ final class CSVSource: Source {
             && count <= CSVRecords.columnsMax
         guard count >= self.fieldsMin, count <= expected || isPadded else {
             let model = self.options.hasHeader ? "the header" : "the first row"
-            return Refusal(
-                "expected \(Figures.count(expected, "field")), as in \(model)",
+            return RowRejection(
+                "expected \(DisplayFormat.count(expected, "field")), as in \(model)",
                 found: count > CSVRecords.columnsMax ? "over \(CSVRecords.columnsMax)" : "\(count)"
             )
         }
-        return record.invalidUTF8 == nil ? nil : Refusal("not valid UTF-8; set --encoding")
+        return record.invalidUTF8 == nil ? nil : RowRejection("not valid UTF-8; set --encoding")
     }
 
     private func unescaped(_ field: CSVRecords.Field) -> CSVRecords.Field {
@@ -184,7 +184,7 @@ final class CSVSource: Source {
             ? nil : self.unescaped(field)
     }
 
-    private func cells(of record: CSVRecords.Record) -> Result<Row.Cells, Refusal> {
+    private func cells(of record: CSVRecords.Record) -> Result<Row.Cells, RowRejection> {
         var cells: Row.Cells = []
         for (column, field) in zip(self.columns, record.fields) {
             guard let field = self.value(field) else { continue }
@@ -193,7 +193,7 @@ final class CSVSource: Source {
                 value = .null
             } else if column.declared == .binarySet {
                 guard let set = Self.binarySet(field) else {
-                    return .failure(Refusal("not a set of base64", found: CSVValue.shown(field)))
+                    return .failure(RowRejection("not a set of base64", found: CSVValue.quoted(field)))
                 }
                 value = set
             }

@@ -8,7 +8,7 @@ enum CSVValue {
     typealias Field = CSVRecords.Field
 
     /// Returns a field in quotes, for a message.
-    static func shown(_ field: Field) -> String {
+    static func quoted(_ field: Field) -> String {
         "\"" + Escape.terminal(String(utf8: field.prefix(200)), max: 40) + "\""
     }
 
@@ -21,7 +21,7 @@ enum CSVValue {
 
     // MARK: Numbers
 
-    /// Whether a number keeps all that the text says.
+    /// Whether the text converts to a number without losing information.
     ///
     /// That excludes `007`, `+4930` and `12e3`, which are more often codes than amounts.
     static func isNumber(_ field: Field) -> Bool {

@@ -45,14 +45,14 @@ struct JSONLayout {
     var table: String?
     /// The tables of a NoSQL Workbench model, with only the first item of each.
     var models: [JSONValue] = []
-    var remarks: [String] = []
+    var warnings: [String] = []
 
     /// The layout of an export's data files.
     init() {}
 
-    init(of input: Input) throws(ClusterError) {
+    init(of input: ImportInput) throws(ClusterError) {
         let scanner = JSONScanner(input)
-        let isArray = try scanner.take("[")
+        let isArray = try scanner.consume("[")
         var outline = Outline(scanner: scanner)
         let first = outline.next()
         let isAlone = !isArray && (outline.isPartial || (try? scanner.peek()) == nil)
@@ -140,7 +140,7 @@ struct JSONLayout {
         let names = Self.listed(lists.map { $0.joined(separator: ".") })
         if isWrapper, lists.count == 1 {
             self.shape = .member(path)
-            self.remarks = [
+            self.warnings = [
                 "the items are read from \(names); to import the outer object: --from ."
             ]
         } else if isWrapper, isAlone {
@@ -150,7 +150,7 @@ struct JSONLayout {
                     + "object as one item: --from ."
             )
         } else if isAlone {
-            self.remarks = [
+            self.warnings = [
                 "the file is read as one item; to import the objects in \(names) instead: "
                     + "--from \(Escape.shell(path))"
             ]
@@ -165,7 +165,7 @@ struct JSONLayout {
     }
 
     /// Whether the first line is a whole value, or is a damaged line before a whole one.
-    private static func hasLines(_ input: Input) -> Bool {
+    private static func hasLines(_ input: ImportInput) -> Bool {
         let scanner = JSONScanner(input)
         guard let first = try? scanner.fragment(isLine: true) else { return false }
         guard let error = first.syntaxError else { return true }
@@ -200,19 +200,19 @@ struct JSONLayout {
         mutating func next(depth: Int = 0, keepsAll: Bool = false) -> JSONValue {
             var (members, elements) = ([JSONValue.Member](), [JSONValue]())
             do throws(ClusterError) {
-                if depth < 4, try self.scanner.take("{") {
+                if depth < 4, try self.scanner.consume("{") {
                     while self.hasRoom, let name = try self.scanner.nextName() {
                         self.keptBytes += name.utf8.count + 64
                         let isModel = depth == 0 && name == "DataModel"
                         members.append(.init(name, self.next(depth: depth + 1, keepsAll: isModel)))
                     }
-                } else if try self.scanner.take("[") {
+                } else if try self.scanner.consume("[") {
                     while self.hasRoom, try self.scanner.nextElement() {
                         if keepsAll {
                             self.keptBytes += 64
                             elements.append(self.next(depth: depth + 1))
                         } else if elements.isEmpty {
-                            elements.append(try self.whole())
+                            elements.append(try self.readFullValue())
                         } else {
                             _ = try self.scanner.fragment()
                         }
@@ -220,14 +220,14 @@ struct JSONLayout {
                     self.isPartial = !self.hasRoom
                     return .array(elements)
                 } else {
-                    return try self.whole()
+                    return try self.readFullValue()
                 }
             } catch { self.isPartial = true }
             self.isPartial = !self.hasRoom
             return elements.isEmpty ? .object(members) : .array(elements)
         }
 
-        private mutating func whole() throws(ClusterError) -> JSONValue {
+        private mutating func readFullValue() throws(ClusterError) -> JSONValue {
             let start = self.scanner.bytesRead
             defer { self.keptBytes += self.scanner.bytesRead - start }
             return try self.scanner.value()

@@ -8,12 +8,12 @@ struct JSONRecord {
         "ConditionExpression", "ExpressionAttributeNames", "ExpressionAttributeValues",
     ]).subtracting(["Count"])
 
-    var item: Result<JSONValue, Refusal>
+    var item: Result<JSONValue, RowRejection>
     var table: String?
     /// The members beside the item that hold data or a condition.
     var ignored: [String] = []
 
-    init(item: Result<JSONValue, Refusal>) { self.item = item }
+    init(item: Result<JSONValue, RowRejection>) { self.item = item }
 
     /// Unwraps a value; `isTyped` tells whether the file is DynamoDB JSON, if that is known.
     init(_ value: JSONValue, isTyped: Bool?) {
@@ -27,7 +27,7 @@ struct JSONRecord {
                 body["Key"] != nil
             {
                 self.table = body["TableName"]?.string
-                self.item = .failure(Refusal("\(name) is not applied: an import only puts items"))
+                self.item = .failure(RowRejection("\(name) is not applied: an import only puts items"))
                 return
             }
         }

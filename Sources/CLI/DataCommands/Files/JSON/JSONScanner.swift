@@ -42,7 +42,7 @@ final class JSONScanner {
     /// Whether an object or array has just been entered, so that no comma is due.
     private var isFirst = false
 
-    init(_ input: Input) {
+    init(_ input: ImportInput) {
         self.name = input.name
         self.stream = InputStream(input)
     }
@@ -66,7 +66,7 @@ final class JSONScanner {
     }
 
     /// Consumes a punctuation mark if it comes next.
-    func take(_ mark: Unicode.Scalar) throws(ClusterError) -> Bool {
+    func consume(_ mark: Unicode.Scalar) throws(ClusterError) -> Bool {
         guard try self.peek() == mark else { return false }
         self.offset += 1
         self.column += 1
@@ -82,16 +82,16 @@ final class JSONScanner {
         guard try self.hasNext(before: "}") else { return nil }
         guard try self.peek() == "\"" else { throw self.unexpected() }
         let name = try self.value().string
-        guard try self.take(":") else { throw self.unexpected() }
+        guard try self.consume(":") else { throw self.unexpected() }
         return name
     }
 
     private func hasNext(before end: Unicode.Scalar) throws(ClusterError) -> Bool {
-        if try self.take(end) { return false }
+        if try self.consume(end) { return false }
         defer { self.isFirst = false }
         if self.isFirst { return true }
         let comma = TextPosition(line: self.line, column: self.column)
-        guard try self.take(",") else { throw self.unexpected() }
+        guard try self.consume(",") else { throw self.unexpected() }
         guard try self.peek() == end else { return true }
         let message = "invalid JSON: a comma follows the last element"
         throw ClusterError(InputError(self.name, at: comma, message, hint: ""))
@@ -110,9 +110,9 @@ final class JSONScanner {
 
     /// Validates and discards the next value; its outer `levels` may have any size.
     func skip(levels: Int = 3) throws(ClusterError) {
-        if levels > 0, try self.take("{") {
+        if levels > 0, try self.consume("{") {
             while try self.nextName() != nil { try self.skip(levels: levels - 1) }
-        } else if try self.take("[") {
+        } else if try self.consume("[") {
             while try self.nextElement() { try self.validate(self.fragment()) }
         } else {
             try self.validate(self.fragment())

@@ -5,7 +5,7 @@ import JSON
 import UserText
 
 /// Reads the items of a JSON file as rows, one at a time.
-final class JSONSource: Source {
+final class JSONSource: ImportSource {
     /// The number of records that decide between plain JSON and DynamoDB JSON.
     private static let typeSampleRecords = 100
     /// The limit on the table names and member names that are kept for messages.
@@ -13,7 +13,7 @@ final class JSONSource: Source {
 
     let format: FileFormat
     private(set) var relations: [Relation] = []
-    private let input: Input
+    private let input: ImportInput
     private let layout: JSONLayout
     private var notes: [String] = []
     private var ignoredMembers: [String] = []
@@ -22,39 +22,39 @@ final class JSONSource: Source {
     /// The first attribute of a plain item that looks like DynamoDB JSON.
     private var typedAttribute: String?
 
-    /// Grows as the file is read.
-    var remarks: [String] {
-        var remarks = self.input.remarks + self.layout.remarks + self.notes
+    /// The warnings, which accumulate as the file is read.
+    var warnings: [String] {
+        var warnings = self.input.warnings + self.layout.warnings + self.notes
         if let name = self.typedAttribute {
-            remarks.append(
+            warnings.append(
                 "\(JSONLayout.listed([name])) looks like DynamoDB JSON, but is imported as a map "
                     + "because the file is plain JSON; to change that: --format dynamodb-json"
             )
         }
-        return remarks
+        return warnings
             + self.ignoredMembers.prefix(Self.namesMax - 1).map {
                 "\(JSONLayout.listed([$0])) is outside the items, and is not imported"
             }
             + (self.ignoredMembers.count < Self.namesMax ? [] : ["more members are not imported"])
     }
 
-    init(_ input: Input, format: FileFormat) throws(ClusterError) {
+    init(_ input: ImportInput, format: FileFormat) throws(ClusterError) {
         self.input = input
         self.format = format
         self.layout = try JSONLayout(of: input)
-        self.relations = [try Sample(self).relation]
+        self.relations = [try ImportRowSample(self).relation]
         self.adoptModel()
     }
 
     /// Reads the data files of an export, without inferring columns or a key.
-    init(exported input: Input) {
+    init(exported input: ImportInput) {
         self.input = input
         self.format = .dynamoDBJSON
         self.layout = JSONLayout()
     }
 
     /// Whether at least half of the first items are DynamoDB JSON, where each value names its type.
-    static func isTyped(_ input: Input) throws(ClusterError) -> Bool {
+    static func isTyped(_ input: ImportInput) throws(ClusterError) -> Bool {
         let (scanner, layout) = (JSONScanner(input), try JSONLayout(of: input))
         var (seen, typed, plain) = (0, 0, 0)
         _ = try JSONWalk.run(scanner, layout) { event throws(ClusterError) in
@@ -93,10 +93,10 @@ final class JSONSource: Source {
         var isSelectedFound = false
         let isAtEnd = try JSONWalk.run(scanner, self.layout) { event throws(ClusterError) in
             switch event {
-            case .remark(let text): if !self.notes.contains(text) { self.notes.append(text) }
+            case .warning(let text): if !self.notes.contains(text) { self.notes.append(text) }
             case .ignoredMember(let name): Self.remember(name, in: &self.ignoredMembers)
-            case .refusal(let refusal, let line):
-                return try take(Row(line: line, cells: .failure(refusal)))
+            case .rejection(let rejection, let line):
+                return try take(Row(line: line, cells: .failure(rejection)))
             case .record(let text, let outerTable):
                 let (cells, innerTable) = try self.cells(text, scanner)
                 if let table = outerTable ?? innerTable {
@@ -141,7 +141,7 @@ final class JSONSource: Source {
     ) throws(ClusterError) -> JSONRecord {
         guard text.values <= JSONScanner.valuesMax else {
             if !layout.isLines { try scanner.validate(text) }
-            return JSONRecord(item: .failure(Refusal("more than \(JSONScanner.valuesMax) values")))
+            return JSONRecord(item: .failure(RowRejection("more than \(JSONScanner.valuesMax) values")))
         }
         do throws(JSONError) {
             let value = try JSONValue(parsing: text.bytes)
@@ -153,14 +153,14 @@ final class JSONSource: Source {
             let cause = located.message.drop { $0 != ":" }
             let reason = error.reason == .badUTF8 ? "not UTF-8; set --encoding" : "not JSON"
             let found = "column \(located.position?.column ?? 1)\(cause)"
-            return JSONRecord(item: .failure(Refusal(reason, found: found)))
+            return JSONRecord(item: .failure(RowRejection(reason, found: found)))
         }
     }
 
     private func cells(
         _ text: JSONScanner.Fragment,
         _ scanner: JSONScanner
-    ) throws(ClusterError) -> (cells: Result<Row.Cells, Refusal>, table: String?) {
+    ) throws(ClusterError) -> (cells: Result<Row.Cells, RowRejection>, table: String?) {
         let isTyped = self.format == .dynamoDBJSON
         // The line of an export needs no tree.
         let start = #"{"Item":"#.utf8
@@ -172,24 +172,24 @@ final class JSONSource: Source {
         }
         let record = try Self.record(text, scanner, self.layout, isTyped: isTyped)
         for name in record.ignored { Self.remember(name, in: &self.ignoredMembers) }
-        let cells = Result { () throws(Refusal) in try self.cells(of: record.item.get()) }
+        let cells = Result { () throws(RowRejection) in try self.cells(of: record.item.get()) }
         return (cells, record.table)
     }
 
-    private func cells(of item: JSONValue) throws(Refusal) -> Row.Cells {
+    private func cells(of item: JSONValue) throws(RowRejection) -> Row.Cells {
         guard self.format == .json else {
             do throws(ServiceError) {
                 return Self.cells(of: try ItemJSON.read(item.serialized()))
-            } catch { throw Refusal("not an item in DynamoDB JSON", found: error.message) }
+            } catch { throw RowRejection("not an item in DynamoDB JSON", found: error.message) }
         }
-        guard let members = item.members else { throw Refusal("not an object") }
+        guard let members = item.members else { throw RowRejection("not an object") }
         if self.typedAttribute == nil {
             self.typedAttribute =
                 members.first {
                     $0.value.isTypedValue && ($0.value["S"] ?? $0.value["N"])?.string != nil
                 }?.name
         }
-        return try members.map { member throws(Refusal) in
+        return try members.map { member throws(RowRejection) in
             (member.name, try AttributeValue(plain: member.value))
         }
     }

@@ -7,9 +7,9 @@ final class JSONWalk {
         /// The text of a record, with its table if the enclosing document names one.
         case record(JSONScanner.Fragment, table: String?)
         /// A document that holds no records where the layout expects them.
-        case refusal(Refusal, line: Int)
+        case rejection(RowRejection, line: Int)
         case ignoredMember(String)
-        case remark(String)
+        case warning(String)
     }
 
     /// Unwinds the walk when the handler has seen enough.
@@ -39,7 +39,7 @@ final class JSONWalk {
     ) throws(ClusterError) -> Bool {
         do throws(ClusterError) {
             try withoutActuallyEscaping(handle) { handle throws(ClusterError) in
-                try JSONWalk(scanner, layout, handle).file()
+                try JSONWalk(scanner, layout, handle).readFile()
             }
             return true
         } catch {
@@ -52,60 +52,60 @@ final class JSONWalk {
         guard try self.handle(event) else { throw Self.stop }
     }
 
-    private func file() throws(ClusterError) {
+    private func readFile() throws(ClusterError) {
         while try self.scanner.peek() != nil {
             if self.layout.isLines {
                 try self.emit(.record(self.scanner.fragment(isLine: true), table: nil))
-            } else if try self.scanner.take("[") {
-                while try self.scanner.nextElement() { try self.document() }
+            } else if try self.scanner.consume("[") {
+                while try self.scanner.nextElement() { try self.readDocument() }
             } else {
-                try self.document()
+                try self.readDocument()
             }
         }
         guard let member = self.continuation else { return }
         try self.emit(
-            .remark(
+            .warning(
                 "the file is incomplete: its last page has a \(member); append the remaining "
                     + "pages, or run the AWS CLI without --max-items and --no-paginate"
             )
         )
     }
 
-    private func document() throws(ClusterError) {
-        if self.layout.shape == .records { return try self.record(table: nil) }
+    private func readDocument() throws(ClusterError) {
+        if self.layout.shape == .records { return try self.readRecord(table: nil) }
         _ = try self.scanner.peek()
         let line = self.scanner.line
         switch self.layout.shape {
         case .member(let path):
             if try self.find(path[...]) { return }
-            try self.emit(.refusal(Refusal("no member \(JSONLayout.listed([path]))"), line: line))
+            try self.emit(.rejection(RowRejection("no member \(JSONLayout.listed([path]))"), line: line))
         case .envelopes:
-            if try self.envelope() { return }
-            try self.emit(.refusal(Refusal("not a request or response with items"), line: line))
-        default: try self.tables()
+            if try self.readEnvelope() { return }
+            try self.emit(.rejection(RowRejection("not a request or response with items"), line: line))
+        default: try self.readTables()
         }
     }
 
-    private func record(table: String?) throws(ClusterError) {
+    private func readRecord(table: String?) throws(ClusterError) {
         try self.emit(.record(self.scanner.fragment(), table: table))
     }
 
     /// Reads an array of records, a single record, or null.
-    private func records(table: String? = nil) throws(ClusterError) {
+    private func readRecords(table: String? = nil) throws(ClusterError) {
         if try self.scanner.peek() == "n" { return try self.scanner.skip() }
-        guard try self.scanner.take("[") else { return try self.record(table: table) }
-        while try self.scanner.nextElement() { try self.record(table: table) }
+        guard try self.scanner.consume("[") else { return try self.readRecord(table: table) }
+        while try self.scanner.nextElement() { try self.readRecord(table: table) }
     }
 
     /// Reads an object that maps table names to records.
-    private func tables() throws(ClusterError) {
-        guard try self.scanner.take("{") else { return try self.records() }
-        while let name = try self.scanner.nextName() { try self.records(table: name) }
+    private func readTables() throws(ClusterError) {
+        guard try self.scanner.consume("{") else { return try self.readRecords() }
+        while let name = try self.scanner.nextName() { try self.readRecords(table: name) }
     }
 
     /// Enters an object, or skips any other value.
     private func enterObject() throws(ClusterError) -> Bool {
-        if try self.scanner.take("{") { return true }
+        if try self.scanner.consume("{") { return true }
         try self.scanner.skip()
         return false
     }
@@ -117,7 +117,7 @@ final class JSONWalk {
         while let name = try self.scanner.nextName() {
             if name == path {
                 isFound = true
-                try self.records()
+                try self.readRecords()
             } else if path.hasPrefix(name + ".") {
                 isFound = try self.find(path.dropFirst(name.count + 1)) || isFound
             } else {
@@ -129,18 +129,18 @@ final class JSONWalk {
     }
 
     /// Reads a request, response or model; returns false for a document that is none of them.
-    private func envelope() throws(ClusterError) -> Bool {
+    private func readEnvelope() throws(ClusterError) -> Bool {
         guard try self.enterObject() else { return false }
         var (hasItems, hasOthers) = (false, false)
         self.continuation = nil
         while let name = try self.scanner.nextName() {
             switch name {
-            case "Items", "Item", "TransactItems": try self.records()
-            case "Responses", "RequestItems", "UnprocessedItems": try self.tables()
-            case "DataModel": try self.models()
+            case "Items", "Item", "TransactItems": try self.readRecords()
+            case "Responses", "RequestItems", "UnprocessedItems": try self.readTables()
+            case "DataModel": try self.readModels()
             default:
                 hasOthers = hasOthers || !JSONLayout.metadata.contains(name)
-                try self.otherMember(name)
+                try self.readOtherMember(name)
                 continue
             }
             hasItems = true
@@ -148,7 +148,7 @@ final class JSONWalk {
         return hasItems || !hasOthers
     }
 
-    private func otherMember(_ name: String) throws(ClusterError) {
+    private func readOtherMember(_ name: String) throws(ClusterError) {
         guard JSONLayout.metadata.contains(name) else {
             try self.scanner.skip()
             return try self.emit(.ignoredMember(name))
@@ -158,7 +158,7 @@ final class JSONWalk {
         if name == "LastEvaluatedKey" || name == "NextToken" { self.continuation = name }
         guard name == "UnprocessedKeys" else { return }
         try self.emit(
-            .remark(
+            .warning(
                 "a response has UnprocessedKeys: those items are missing, unless a later "
                     + "response in the file has them"
             )
@@ -166,28 +166,28 @@ final class JSONWalk {
     }
 
     /// Reads the tables of a NoSQL Workbench model.
-    private func models() throws(ClusterError) {
-        guard try self.scanner.take("[") else { return try self.otherMember("DataModel") }
+    private func readModels() throws(ClusterError) {
+        guard try self.scanner.consume("[") else { return try self.readOtherMember("DataModel") }
         var known = self.layout.models[...]
         while try self.scanner.nextElement() {
-            try self.tableData(of: known.popFirst()?["TableName"]?.string, hasFacets: true)
+            try self.readTableData(of: known.popFirst()?["TableName"]?.string, hasFacets: true)
         }
     }
 
     /// Reads the items of a model's table or facet.
     ///
     /// The name comes from the layout, because `TableName` may follow `TableData`.
-    private func tableData(of table: String?, hasFacets: Bool) throws(ClusterError) {
+    private func readTableData(of table: String?, hasFacets: Bool) throws(ClusterError) {
         guard try self.enterObject() else { return }
         var table = table
         while let name = try self.scanner.nextName() {
             if name == "TableName" {
                 table = try self.scanner.value().string
             } else if name == "TableData" {
-                try self.records(table: table ?? "")
-            } else if name == "TableFacets", hasFacets, try self.scanner.take("[") {
+                try self.readRecords(table: table ?? "")
+            } else if name == "TableFacets", hasFacets, try self.scanner.consume("[") {
                 while try self.scanner.nextElement() {
-                    try self.tableData(of: table, hasFacets: false)
+                    try self.readTableData(of: table, hasFacets: false)
                 }
             } else {
                 try self.scanner.skip()

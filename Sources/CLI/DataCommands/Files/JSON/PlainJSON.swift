@@ -2,9 +2,9 @@ import DataModel
 import JSON
 import Primitives
 
-/// Values as JSON that names no types, which has neither sets nor bytes.
+/// Converts values to and from plain JSON, which has no type descriptors, sets or binary values.
 extension AttributeValue {
-    init(plain json: JSONValue) throws(Refusal) {
+    init(plain json: JSONValue) throws(RowRejection) {
         switch json {
         case .null: self = .null
         case .bool(let value): self = .bool(value)
@@ -12,19 +12,19 @@ extension AttributeValue {
         case .number(let text): self = try .number(written: Array(text.utf8))
         case .array(let elements): self = .list(try elements.map(AttributeValue.init(plain:)))
         case .object(let members):
-            let entries = try members.map { member throws(Refusal) in
-                guard !member.name.isEmpty else { throw Refusal("a member without a name") }
+            let entries = try members.map { member throws(RowRejection) in
+                guard !member.name.isEmpty else { throw RowRejection("a member without a name") }
                 return (name: Array(member.name.utf8), value: try Self(plain: member.value))
             }
             self = .map(AttributeMap(entries))
         }
     }
 
-    static func number(written text: [UInt8]) throws(Refusal) -> AttributeValue {
+    static func number(written text: [UInt8]) throws(RowRejection) -> AttributeValue {
         do throws(NumberError) { return .number(try DecimalNumber(text: text)) } catch {
             let reason =
                 error == .malformed ? "not a number" : "a number that DynamoDB cannot store"
-            throw Refusal(reason, found: String(utf8: text.prefix(60)))
+            throw RowRejection(reason, found: String(utf8: text.prefix(60)))
         }
     }
 

@@ -89,13 +89,13 @@ struct DumpColumn {
         of literal: SQLToken,
         format: FileFormat,
         codePage: TextEncoding?
-    ) throws(Refusal) -> AttributeValue? {
+    ) throws(RowRejection) -> AttributeValue? {
         switch literal {
         case .word("TRUE"): return .bool(true)
         case .word("FALSE"): return .bool(false)
         case .bits(let digits) where format == .mysql:
             guard let number = UInt64(digits.isEmpty ? "0" : String(utf8: digits), radix: 2) else {
-                throw Refusal("a bit literal is invalid or longer than 64 bits")
+                throw RowRejection("a bit literal is invalid or longer than 64 bits")
             }
             let isNumber = self.type == .number || self.type == .boolean
             return isNumber
@@ -104,14 +104,14 @@ struct DumpColumn {
         case .number(let digits) where self.type == .binary:
             guard let bits = self.bits else { return .binary(digits) }
             guard let number = UInt64(String(utf8: digits)) else {
-                throw Refusal("not a bit value", found: String(utf8: digits.prefix(60)))
+                throw RowRejection("not a bit value", found: String(utf8: digits.prefix(60)))
             }
             return .binary(Self.bytes(of: number, bits: bits))
         case .number(let text), .bits(let text): return .string(text)
         case .text(let text) where self.type == .binary:
             guard format == .postgres else { return .binary(text) }
             let hex = text.starts(with: "\\x".utf8) ? SQLEscapes.hex(text.dropFirst(2)) : nil
-            return .binary(hex ?? SQLEscapes.resolved(text[...], .postgres))
+            return .binary(hex ?? SQLEscapes.unescaped(text[...], .postgres))
         case .text(let text): return .string(codePage?.decoded(text) ?? text)
         case .bytes(let bytes): return self.type == .json ? .string(bytes) : .binary(bytes)
         default: return nil

@@ -5,7 +5,7 @@ struct DumpSchema {
         /// The columns in declared order, which a partition need not share with its parent.
         fileprivate(set) var columns: [DumpColumn] = []
         fileprivate(set) var key: [String] = []
-        fileprivate var references: [Relation.Reference] = []
+        fileprivate var references: [Relation.ForeignKey] = []
         fileprivate var positions: [String: Int] = [:]
         /// The partitioned table that this table belongs to.
         fileprivate var parent: Int?
@@ -55,7 +55,7 @@ struct DumpSchema {
 
     /// Returns one relation for each table that is not a partition, and each table's relation.
     mutating func relations() -> (all: [Relation], ofTable: [Int]) {
-        var (all, places) = ([Relation](), [Int: Int]())
+        var (all, relationIndexes) = ([Relation](), [Int: Int]())
         for (index, table) in self.tables.enumerated() where table.parent == nil {
             func declared(_ name: String) -> String {
                 self.position(of: name, in: index).map { table.columns[$0].name } ?? name
@@ -70,11 +70,11 @@ struct DumpSchema {
                 reference.columns = reference.columns.map(declared)
                 return reference
             }
-            places[index] = all.count
+            relationIndexes[index] = all.count
             all.append(relation)
         }
         let roots = self.tables.indices.map { self.root(of: $0) }
-        return (all, roots.compactMap { places[$0] })
+        return (all, roots.compactMap { relationIndexes[$0] })
     }
 
     /// Finds the top of a partition hierarchy, and shortens the path to it.
@@ -87,40 +87,40 @@ struct DumpSchema {
     }
 
     /// Adds a table for which the dump has only rows.
-    mutating func assume(_ table: String, columns: [String]) throws(Refusal) -> Int {
+    mutating func addUndeclaredTable(_ table: String, columns: [String]) throws(RowRejection) -> Int {
         let index = self.addTable(table)
         try self.add(columns.map { DumpColumn(name: $0) }, to: index)
         return index
     }
 
     /// Applies a statement that defines a table or a type, and ignores any other.
-    mutating func take(_ statement: SQLCursor) throws(Refusal) {
+    mutating func apply(_ statement: SQLCursor) throws(RowRejection) {
         var cursor = statement
-        if cursor.takes("CREATE") {
-            cursor.takes("OR", "REPLACE")
-            cursor.takes("UNLOGGED")
-            if cursor.takes("TABLE") {
+        if cursor.consume("CREATE") {
+            cursor.consume("OR", "REPLACE")
+            cursor.consume("UNLOGGED")
+            if cursor.consume("TABLE") {
                 try self.create(cursor)
-            } else if cursor.takes("DOMAIN"), let name = cursor.tableName() {
-                cursor.takes("AS")
+            } else if cursor.consume("DOMAIN"), let name = cursor.tableName() {
+                cursor.consume("AS")
                 self.domains[name] = DumpColumn(name: "", definition: cursor, domains: self.domains)
             }
-        } else if cursor.takes("ALTER", "TABLE") {
-            cursor.takes("IF", "EXISTS")
-            cursor.takes("ONLY")
+        } else if cursor.consume("ALTER", "TABLE") {
+            cursor.consume("IF", "EXISTS")
+            cursor.consume("ONLY")
             guard let index = cursor.tableName().flatMap(self.index) else { return }
-            if cursor.takes("ATTACH", "PARTITION") {
+            if cursor.consume("ATTACH", "PARTITION") {
                 guard let part = cursor.tableName().flatMap(self.index) else { return }
                 if self.tables[part].parent == nil, self.root(of: index) != part {
                     self.tables[part].parent = index
                 }
             }
             while !cursor.rest.isEmpty {
-                var part = cursor.part().cursor
-                if part.takes("ALTER") { self.alter(column: part, in: index) }
-                guard part.takes("ADD") else { continue }
-                part.takes("COLUMN")
-                part.takes("IF", "NOT", "EXISTS")
+                var part = cursor.nextListElement().cursor
+                if part.consume("ALTER") { self.alter(column: part, in: index) }
+                guard part.consume("ADD") else { continue }
+                part.consume("COLUMN")
+                part.consume("IF", "NOT", "EXISTS")
                 try self.add(definition: part, to: index)
             }
         }
@@ -129,9 +129,9 @@ struct DumpSchema {
     /// Notes a default that a column gets later, so that a row which omits the column is reported.
     private mutating func alter(column clause: SQLCursor, in table: Int) {
         var cursor = clause
-        cursor.takes("COLUMN")
+        cursor.consume("COLUMN")
         guard let position = cursor.name().flatMap({ self.position(of: $0, in: table) }),
-            cursor.takes("SET", "DEFAULT") || cursor.takes("ADD", "GENERATED"),
+            cursor.consume("SET", "DEFAULT") || cursor.consume("ADD", "GENERATED"),
             self.tables[table].columns[position].defaultValue == nil
         else { return }
         self.tables[table].columns[position].defaultValue = .computed
@@ -145,14 +145,14 @@ struct DumpSchema {
         return index
     }
 
-    private mutating func create(_ statement: SQLCursor) throws(Refusal) {
+    private mutating func create(_ statement: SQLCursor) throws(RowRejection) {
         var cursor = statement
-        cursor.takes("IF", "NOT", "EXISTS")
+        cursor.consume("IF", "NOT", "EXISTS")
         guard let name = cursor.tableName() else { return }
         guard self.indexes[name].map({ self.tables[$0].name }) != name else {
-            throw Refusal("duplicate table \(name); dump one database at a time")
+            throw RowRejection("duplicate table \(name); dump one database at a time")
         }
-        if cursor.takes("PARTITION", "OF") {
+        if cursor.consume("PARTITION", "OF") {
             guard let parent = cursor.tableName().flatMap(self.index) else { return }
             let index = self.addTable(name)
             self.tables[index].parent = parent
@@ -161,7 +161,7 @@ struct DumpSchema {
         guard let parts = cursor.list() else { return }
         let index = self.addTable(name)
         // Inherited columns come first, even those that the table declares again.
-        for var parent in (cursor.takes("INHERITS") ? cursor.list() : nil) ?? [] {
+        for var parent in (cursor.consume("INHERITS") ? cursor.list() : nil) ?? [] {
             guard let other = parent.tableName().flatMap(self.index) else { continue }
             try self.add(self.tables[other].columns, to: index)
         }
@@ -173,7 +173,7 @@ struct DumpSchema {
         }
     }
 
-    private mutating func add(_ columns: [DumpColumn], to table: Int) throws(Refusal) {
+    private mutating func add(_ columns: [DumpColumn], to table: Int) throws(RowRejection) {
         for column in columns {
             if let position = self.position(of: column.name, in: table) {
                 self.tables[table].columns[position] = column
@@ -186,31 +186,31 @@ struct DumpSchema {
         self.columnCount += columns.count
         guard self.tables[table].columns.count <= Self.tableColumnsMax,
             self.columnCount <= Self.columnsMax
-        else { throw Refusal("too many columns: the limit is 4,096 per table and 500,000 in all") }
+        else { throw RowRejection("too many columns: the limit is 4,096 per table and 500,000 in all") }
     }
 
     /// Adds a column or a constraint.
-    private mutating func add(definition: SQLCursor, to table: Int) throws(Refusal) {
+    private mutating func add(definition: SQLCursor, to table: Int) throws(RowRejection) {
         var cursor = definition
-        if cursor.takes("CONSTRAINT"),
+        if cursor.consume("CONSTRAINT"),
             !["PRIMARY", "FOREIGN", "UNIQUE", "CHECK"].contains(cursor.rest.first?.keyword)
         {
             _ = cursor.name()
         }
-        if cursor.takes("PRIMARY", "KEY") {
+        if cursor.consume("PRIMARY", "KEY") {
             cursor.rest = cursor.rest.drop { $0 != .sign("(") }
             self.tables[table].key = cursor.names() ?? []
-        } else if cursor.takes("FOREIGN", "KEY") {
+        } else if cursor.consume("FOREIGN", "KEY") {
             cursor.rest = cursor.rest.drop { $0 != .sign("(") }
-            if let columns = cursor.names() { self.refer(columns, cursor, in: table) }
-        } else if cursor.takes("LIKE") {
+            if let columns = cursor.names() { self.addReference(columns: columns, definition: cursor, in: table) }
+        } else if cursor.consume("LIKE") {
             guard let other = cursor.tableName().flatMap(self.index) else { return }
             try self.add(self.tables[other].columns, to: table)
         } else if !Self.isOtherConstraint(cursor), let name = cursor.name() {
             let column = DumpColumn(name: name, definition: cursor, domains: self.domains)
             try self.add([column], to: table)
             if cursor.after("PRIMARY", "KEY") != nil { self.tables[table].key = [name] }
-            self.refer([name], cursor, in: table)
+            self.addReference(columns: [name], definition: cursor, in: table)
         }
     }
 
@@ -235,16 +235,16 @@ struct DumpSchema {
         }
     }
 
-    private mutating func refer(_ columns: [String], _ definition: SQLCursor, in table: Int) {
+    private mutating func addReference(columns: [String], definition: SQLCursor, in table: Int) {
         guard var cursor = definition.after("REFERENCES"), let other = cursor.tableName() else {
             return
         }
         self.tables[table].references.append(
-            Relation.Reference(
+            Relation.ForeignKey(
                 columns: columns,
                 relation: other,
                 targets: cursor.names() ?? [],
-                isCascading: cursor.finds("DELETE", "CASCADE")
+                isCascading: cursor.skipPast("DELETE", "CASCADE")
             )
         )
     }

@@ -5,11 +5,11 @@ import UserText
 /// Reads the rows of PostgreSQL, MySQL or standard SQL from `INSERT` and `COPY` statements.
 ///
 /// The statements are parsed and never executed, so numbers keep their digits.
-final class DumpSource: Source {
+final class DumpSource: ImportSource {
     let format: FileFormat
-    private(set) var remarks: [String] = []
+    private(set) var warnings: [String] = []
     private(set) var relations: [Relation] = []
-    private var input: Input
+    private var input: ImportInput
     /// The character set of a MySQL dump's text, which is decoded value by value to spare blobs.
     private var codePage: TextEncoding?
     private var schema: DumpSchema
@@ -17,13 +17,13 @@ final class DumpSource: Source {
     /// The next number of each counter column, by relation, during one ``read(_:)``.
     private var counters: [[String: Int]] = []
 
-    init(_ input: Input, format: FileFormat) throws(ClusterError) {
+    init(_ input: ImportInput, format: FileFormat) throws(ClusterError) {
         (self.input, self.format, self.schema) = (input, format, DumpSchema(format: format))
         let isDetected = input.encoding == .detected
         if case .codePage = input.encoding, !Self.hasByteOrderMark(input) {
-            self.use(input.encoding)
+            self.setEncoding(input.encoding)
         }
-        var survey = try DumpSurvey(self.lexer(), format: format, stopsAtInvalidText: isDetected)
+        var survey = try DumpSchemaScan(self.lexer(), format: format, stopsAtInvalidText: isDetected)
         if isDetected, let line = survey.invalidText?.line, let name = survey.invalidText?.declared
         {
             guard let encoding = TextEncoding(declared: name, format: format) else {
@@ -34,24 +34,24 @@ final class DumpSource: Source {
                         + "iconv -f \(Escape.shell(name)) -t UTF-8 \(Escape.shell(input.name))"
                 )
             }
-            self.use(encoding)
-            survey = try DumpSurvey(self.lexer(), format: format, stopsAtInvalidText: false)
+            self.setEncoding(encoding)
+            survey = try DumpSchemaScan(self.lexer(), format: format, stopsAtInvalidText: false)
         } else if let line = survey.invalidText?.line, self.codePage == nil {
-            self.remarks = ["line \(line): not UTF-8; name the encoding with --encoding"]
+            self.warnings = ["line \(line): not UTF-8; name the encoding with --encoding"]
         } else if isDetected, survey.hasNonASCII, let name = survey.declaredEncoding {
-            self.remarks = ["read as UTF-8, although it declares \(name); override with --encoding"]
+            self.warnings = ["read as UTF-8, although it declares \(name); override with --encoding"]
         }
-        self.remarks += survey.remarks
+        self.warnings += survey.warnings
         self.schema = survey.schema
         (self.relations, self.relationOfTable) = self.schema.relations()
     }
 
-    private static func hasByteOrderMark(_ input: Input) -> Bool {
+    private static func hasByteOrderMark(_ input: ImportInput) -> Bool {
         let start = try? ByteStream(path: input.paths.first ?? "", name: input.name).next()
         return [0xEF, 0xFE, 0xFF].contains(start?.first)
     }
 
-    private func use(_ encoding: TextEncoding) {
+    private func setEncoding(_ encoding: TextEncoding) {
         self.input.encoding = self.format == .mysql ? .utf8 : encoding
         self.codePage = self.format == .mysql ? encoding : nil
     }
@@ -72,15 +72,15 @@ final class DumpSource: Source {
             let (columns, defaults) = (
                 given + omitted, omitted.map { _ in SQLToken.word("DEFAULT") }
             )
-            func give(
+            func emitRow(
                 _ line: Int,
-                _ literals: () throws(Refusal) -> [SQLToken]
+                _ literals: () throws(RowRejection) -> [SQLToken]
             ) throws(ClusterError) -> Bool {
-                let cells = Result { () throws(Refusal) -> Row.Cells in
+                let cells = Result { () throws(RowRejection) -> Row.Cells in
                     let values = try literals()
                     guard values.count == given.count else {
                         let reason = "the numbers of values and columns differ"
-                        throw Refusal(reason, found: "\(values.count)")
+                        throw RowRejection(reason, found: "\(values.count)")
                     }
                     return try self.cells(values + defaults, columns, relation: relation)
                 }
@@ -89,20 +89,20 @@ final class DumpSource: Source {
             if insert.isCopy {
                 let isPlain = insert.isSupported
                 let continues = try lexer.copyData { (number, line) throws(ClusterError) in
-                    try give(number) { () throws(Refusal) in
-                        guard isPlain else { throw Refusal("COPY with options is not supported") }
+                    try emitRow(number) { () throws(RowRejection) in
+                        guard isPlain else { throw RowRejection("COPY with options is not supported") }
                         return Self.literals(ofLine: line)
                     }
                 }
                 guard continues else { return }
             } else if !insert.isSupported {
-                let refusal = Refusal("an INSERT without VALUES (…) is not supported")
-                guard try give(statement.line, { () throws(Refusal) in throw refusal }) else {
+                let rejection = RowRejection("an INSERT without VALUES (…) is not supported")
+                guard try emitRow(statement.line, { () throws(RowRejection) in throw rejection }) else {
                     return
                 }
             }
             while let values = insert.nextRow() {
-                let continues = try give(statement.line) { () throws(Refusal) in
+                let continues = try emitRow(statement.line) { () throws(RowRejection) in
                     try values.map(Self.literal)
                 }
                 guard continues else { return }
@@ -112,20 +112,20 @@ final class DumpSource: Source {
 
     private static func literals(ofLine line: [UInt8]) -> [SQLToken] {
         line.split(separator: 0x09, omittingEmptySubsequences: false).map {
-            $0.elementsEqual("\\N".utf8) ? .word("NULL") : .text(SQLEscapes.resolved($0, .postgres))
+            $0.elementsEqual("\\N".utf8) ? .word("NULL") : .text(SQLEscapes.unescaped($0, .postgres))
         }
     }
 
-    private static func literal(_ cursor: SQLCursor) throws(Refusal) -> SQLToken {
+    private static func literal(_ cursor: SQLCursor) throws(RowRejection) -> SQLToken {
         if let literal = cursor.literal { return literal }
-        throw Refusal("a value is an expression", found: cursor.rest.first?.keyword ?? "")
+        throw RowRejection("a value is an expression", found: cursor.rest.first?.keyword ?? "")
     }
 
     private func cells(
         _ literals: [SQLToken],
         _ columns: [DumpColumn],
         relation: Int
-    ) throws(Refusal) -> Row.Cells {
+    ) throws(RowRejection) -> Row.Cells {
         var cells: Row.Cells = []
         for (column, given) in zip(columns, literals) {
             var literal = given

@@ -3,17 +3,18 @@ struct SQLCursor {
     var rest: ArraySlice<SQLToken>
     let format: FileFormat
 
-    /// Passes over these keywords, if they are next.
-    @discardableResult mutating func takes(_ keywords: String...) -> Bool {
+    /// Consumes these keywords if they come next.
+    @discardableResult mutating func consume(_ keywords: String...) -> Bool {
         guard self.rest.lazy.map(\.keyword).starts(with: keywords) else { return false }
         self.rest.removeFirst(keywords.count)
         return true
     }
 
-    /// Goes behind the first place where they stand.
-    mutating func finds(_ first: String, _ second: String? = nil) -> Bool {
+    /// Advances past the first occurrence of one or two keywords, and returns whether it found
+    /// them.
+    mutating func skipPast(_ first: String, _ second: String? = nil) -> Bool {
         while let token = self.rest.popFirst() {
-            if token.keyword == first, second.map({ self.takes($0) }) ?? true { return true }
+            if token.keyword == first, second.map({ self.consume($0) }) ?? true { return true }
         }
         return false
     }
@@ -39,8 +40,8 @@ struct SQLCursor {
         }
     }
 
-    /// Takes all up to a comma or a closing bracket that is in no other brackets, and that too.
-    mutating func part() -> (cursor: SQLCursor, isLast: Bool) {
+    /// Consumes tokens through the next comma or closing bracket at this nesting level.
+    mutating func nextListElement() -> (cursor: SQLCursor, isLast: Bool) {
         var depth = 0
         let end = self.rest.firstIndex { token in
             guard case .sign(let sign) = token else { return false }
@@ -53,13 +54,13 @@ struct SQLCursor {
         return (part, end == nil || depth < 0)
     }
 
-    /// What is in the brackets that are next, from comma to comma.
+    /// Consumes a parenthesized list and returns its comma-separated elements.
     mutating func list() -> [SQLCursor]? {
         guard self.rest.first == .sign("(") else { return nil }
         self.rest.removeFirst()
         var parts: [SQLCursor] = []
         while true {
-            let (part, isLast) = self.part()
+            let (part, isLast) = self.nextListElement()
             parts.append(part)
             if isLast { return parts }
         }
@@ -86,7 +87,7 @@ struct SQLCursor {
     /// Returns what follows the first occurrence of one or two keywords.
     func after(_ first: String, _ second: String? = nil) -> SQLCursor? {
         var cursor = self
-        return cursor.finds(first, second) ? cursor : nil
+        return cursor.skipPast(first, second) ? cursor : nil
     }
 
     /// The tokens as one literal, or nil if they are an expression.
@@ -134,18 +135,18 @@ struct SQLInsert {
 
     init?(_ statement: SQLCursor) {
         var cursor = statement
-        self.isCopy = cursor.takes("COPY")
-        guard self.isCopy || cursor.takes("INSERT") || cursor.takes("REPLACE") else { return nil }
-        if cursor.takes("OR") { _ = cursor.name() }
+        self.isCopy = cursor.consume("COPY")
+        guard self.isCopy || cursor.consume("INSERT") || cursor.consume("REPLACE") else { return nil }
+        if cursor.consume("OR") { _ = cursor.name() }
         for word in ["LOW_PRIORITY", "HIGH_PRIORITY", "DELAYED", "IGNORE", "INTO"]
         where !self.isCopy {
-            cursor.takes(word)
+            cursor.consume(word)
         }
         guard let table = cursor.tableName() else { return nil }
         (self.table, self.columns) = (table, cursor.names())
-        cursor.takes("OVERRIDING", "SYSTEM", "VALUE")
-        guard !self.isCopy || cursor.takes("FROM", "STDIN") else { return nil }
-        let hasValues = cursor.takes("VALUES") || cursor.takes("VALUE")
+        cursor.consume("OVERRIDING", "SYSTEM", "VALUE")
+        guard !self.isCopy || cursor.consume("FROM", "STDIN") else { return nil }
+        let hasValues = cursor.consume("VALUES") || cursor.consume("VALUE")
         self.isSupported =
             self.isCopy ? cursor.rest.isEmpty : hasValues && cursor.rest.first == .sign("(")
         self.cursor = cursor

@@ -24,15 +24,15 @@ struct SQLDialects: OptionSet {
     ///
     /// A file that fits several is read in a way that keeps its values. If the dialects disagree on
     /// them, the error asks for `--format`.
-    static func format(of input: Input) throws(ClusterError) -> FileFormat {
-        var (lexer, script) = (SQLLexer(input, format: .sql), SQLScript())
+    static func format(of input: ImportInput) throws(ClusterError) -> FileFormat {
+        var (lexer, script) = (SQLLexer(input, format: .sql), SQLScriptAnalyzer())
         var isAtEnd = false
         while !isAtEnd {
             // The reader reports errors; a statement that fails here can still show its dialect.
             isAtEnd = (try? lexer.next()) == nil
             lexer.dialects.narrow(by: lexer.statement)
             if let format = lexer.dialects.format { return format }
-            if !isAtEnd { script.take(lexer.statement) }
+            if !isAtEnd { script.analyze(lexer.statement) }
         }
         try Interrupt.check()
         var (dialects, likely) = (lexer.dialects, lexer.dialects)

@@ -1,17 +1,17 @@
 import Primitives
 
-/// What backslashes and hexadecimal digits stand for in dumps.
+/// Decodes the backslash escapes and hexadecimal literals of dumps.
 enum SQLEscapes {
     static let backslash = UInt8(ascii: "\\")
 
-    /// Nil for what is not pairs of digits.
+    /// Decodes pairs of hexadecimal digits; nil if the input is malformed.
     static func hex(_ digits: ArraySlice<UInt8>) -> [UInt8]? {
         let values = digits.compactMap(HexDigit.value).map { UInt8($0) }
         guard values.count == digits.count, values.count.isMultiple(of: 2) else { return nil }
         return stride(from: 0, to: values.count, by: 2).map { values[$0] << 4 | values[$0 + 1] }
     }
 
-    static func resolved(_ text: ArraySlice<UInt8>, _ format: FileFormat) -> [UInt8] {
+    static func unescaped(_ text: ArraySlice<UInt8>, _ format: FileFormat) -> [UInt8] {
         guard text.contains(self.backslash) else { return Array(text) }
         var (bytes, rest) = ([UInt8](), text)
         while let byte = rest.popFirst() {
@@ -19,7 +19,7 @@ enum SQLEscapes {
                 bytes.append(byte)
                 continue
             }
-            if format != .mysql, let code = self.code(&rest) {
+            if format != .mysql, let code = self.numericEscape(&rest) {
                 bytes += code
                 continue
             }
@@ -40,8 +40,8 @@ enum SQLEscapes {
         return bytes
     }
 
-    /// Takes `101`, `x41` or `u0041` from behind a backslash.
-    private static func code(_ rest: inout ArraySlice<UInt8>) -> [UInt8]? {
+    /// Consumes `101`, `x41` or `u0041` after a backslash.
+    private static func numericEscape(_ rest: inout ArraySlice<UInt8>) -> [UInt8]? {
         let (letters, count, radix) =
             switch Unicode.Scalar(rest.first ?? 0) {
             case "x": (1, 2, 16)

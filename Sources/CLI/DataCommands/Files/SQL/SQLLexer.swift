@@ -5,7 +5,7 @@ import UserText
 enum SQLToken: Equatable {
     /// A keyword or a name, as it is written.
     case word(String)
-    /// What stood in a name's quotes.
+    /// A quoted identifier.
     case name(String)
     case text([UInt8])
     case bytes([UInt8])
@@ -14,20 +14,19 @@ enum SQLToken: Equatable {
     case number([UInt8])
     case sign(Unicode.Scalar)
 
-    /// In capitals; empty for all that is no word.
+    /// The word in uppercase; empty for other tokens.
     var keyword: String { if case .word(let word) = self { word.uppercased() } else { "" } }
 }
 
-/// Cuts a dump into statements, by the rules of the program that wrote it.
+/// Splits a dump into statements, by the rules of its dialect.
 ///
-/// It passes over what is no data and may hold statements that look like it: the bodies of
-/// triggers and procedures.
+/// It skips the bodies of triggers and procedures, whose statements could be mistaken for data.
 struct SQLLexer {
     struct Statement {
         var tokens: [SQLToken] = []
         var line = 0
         var column = 0
-        /// As it is written; kept for SQLite alone, which reads it again.
+        /// The original text, kept only for SQLite to execute.
         var text: [UInt8] = []
         var hasNonASCII = false
         /// Whether a name is neither UTF-8 nor in the lexer's code page.
@@ -60,14 +59,14 @@ struct SQLLexer {
     private var length = 0
 
     /// Creates a lexer that decodes names, but not strings, from `codePage`.
-    init(_ input: Input, format: FileFormat, codePage: TextEncoding? = nil) {
+    init(_ input: ImportInput, format: FileFormat, codePage: TextEncoding? = nil) {
         self.stream = InputStream(input)
         self.format = format
         self.codePage = codePage
         self.hasBackslashEscapes = format == .mysql
     }
 
-    var remarks: [String] {
+    var warnings: [String] {
         guard let line = self.convertedLine else { return [] }
         return [
             "the file has CR LF line endings; inside strings they are read as LF (line \(line))"
@@ -76,7 +75,7 @@ struct SQLLexer {
 
     mutating func next() throws(ClusterError) -> Statement? {
         var isInBody = false
-        while let statement = try self.upToSemicolon() {
+        while let statement = try self.readStatement() {
             if isInBody {
                 isInBody = !statement.starts(with: "END")
                 continue
@@ -92,7 +91,7 @@ struct SQLLexer {
                     && words.last != "END"
             if !isInBody { return statement }
         }
-        guard !isInBody else { throw self.cutOff }
+        guard !isInBody else { throw self.truncationError }
         return nil
     }
 
@@ -116,7 +115,7 @@ struct SQLLexer {
     }
 
     /// Reads the dialect and the character set from the comments that dump programs write.
-    private mutating func note(comment: [UInt8]) {
+    private mutating func inspect(comment: [UInt8]) {
         let words = comment.prefix(80).split { $0 <= 0x20 }.map { String(utf8: $0) }
         switch words.prefix(2).joined(separator: " ") {
         case "PostgreSQL database": self.dialects.narrow(to: .postgres)
@@ -133,8 +132,8 @@ struct SQLLexer {
         }
     }
 
-    /// Goes from the word `DELIMITER` to behind the line that makes it a semicolon again.
-    private func skipToUsualDelimiter() throws(ClusterError) {
+    /// Skips from `DELIMITER` past the line that resets the delimiter to a semicolon.
+    private func skipCustomDelimiterBlock() throws(ClusterError) {
         var start = "DELIMITER"
         while let line = try self.stream.restOfLine() {
             let signs = line.lazy.filter { $0 > 0x20 }.prefix(11)
@@ -147,7 +146,7 @@ struct SQLLexer {
         )
     }
 
-    private mutating func upToSemicolon() throws(ClusterError) -> Statement? {
+    private mutating func readStatement() throws(ClusterError) -> Statement? {
         self.statement = Statement()
         var depth = 0
         while true {
@@ -167,12 +166,12 @@ struct SQLLexer {
                 _ = try self.stream.restOfLine()
             } else if isFirst, token.keyword == "DELIMITER" {
                 self.dialects.narrow(to: .mysql)
-                try self.skipToUsualDelimiter()
+                try self.skipCustomDelimiterBlock()
             } else {
                 self.statement.tokens.append(token)
             }
         }
-        guard self.statement.tokens.isEmpty else { throw self.cutOff }
+        guard self.statement.tokens.isEmpty else { throw self.truncationError }
         return nil
     }
 
@@ -182,7 +181,7 @@ struct SQLLexer {
         return self.stream.failure(message, line: line, column: column, hint: hint)
     }
 
-    var cutOff: ClusterError {
+    var truncationError: ClusterError {
         self.failure(
             "the file ends within this statement",
             hint:
@@ -193,12 +192,12 @@ struct SQLLexer {
 
     /// Takes the next byte; in a string, the file's own line ending counts as LF.
     private mutating func byte(inString: Bool = false) throws(ClusterError) -> UInt8? {
-        guard var byte = try self.stream.byte() else { return nil }
+        guard var byte = try self.stream.nextByte() else { return nil }
         if !inString {
             if byte == 0x0A { self.hasCRLF = self.previous == 0x0D }
         } else if byte == 0x0D, self.hasCRLF, try self.stream.peek() == 0x0A {
             self.convertedLine = self.convertedLine ?? self.stream.line
-            byte = try self.stream.byte() ?? byte
+            byte = try self.stream.nextByte() ?? byte
         }
         self.previous = byte
         if byte >= 0x80 { self.statement.hasNonASCII = true }
@@ -215,12 +214,12 @@ struct SQLLexer {
         return byte
     }
 
-    private mutating func takes(_ sign: Unicode.Scalar) throws(ClusterError) -> Bool {
+    private mutating func consume(_ sign: Unicode.Scalar) throws(ClusterError) -> Bool {
         guard try self.stream.peek() == UInt8(ascii: sign) else { return false }
         return try self.byte() != nil
     }
 
-    private mutating func run(
+    private mutating func readBytes(
         from first: [UInt8],
         while fits: (_ byte: UInt8, _ before: UInt8) -> Bool
     ) throws(ClusterError) -> [UInt8] {
@@ -232,22 +231,22 @@ struct SQLLexer {
         return bytes
     }
 
-    private static func isOfWord(_ byte: UInt8) -> Bool {
+    private static func isWordByte(_ byte: UInt8) -> Bool {
         byte.isDigit || 0x61...0x7A ~= byte | 0x20 || byte >= 0x80 || byte == UInt8(ascii: "_")
     }
 
-    /// Nil for white space and comments.
+    /// Reads one token; nil for white space and comments.
     private mutating func token(_ first: UInt8) throws(ClusterError) -> SQLToken? {
         let isMySQL = self.format == .mysql
         switch Unicode.Scalar(first) {
         case "\0"..." ": return nil
-        case "-" where try self.takes("-"), "#" where isMySQL:
-            let comment = try self.run(from: []) { byte, _ in byte != 0x0A }
-            self.note(comment: comment)
+        case "-" where try self.consume("-"), "#" where isMySQL:
+            let comment = try self.readBytes(from: []) { byte, _ in byte != 0x0A }
+            self.inspect(comment: comment)
             return nil
-        case "/" where try self.takes("*"):
-            let comment = try self.until(Array("*/".utf8), inString: false)
-            self.note(comment: comment)
+        case "/" where try self.consume("*"):
+            let comment = try self.readUntil(Array("*/".utf8), inString: false)
+            self.inspect(comment: comment)
             return nil
         case "'": return .text(try self.quoted(first, hasEscapes: self.hasBackslashEscapes))
         case "\"", "`":
@@ -263,21 +262,21 @@ struct SQLLexer {
             if isMySQL, isDouble, self.codePage != nil || !bytes.isUTF8 { return .text(bytes) }
             return .name(self.name(bytes))
         case "[" where self.format == .sqliteDump:
-            let bytes = try self.until([UInt8(ascii: "]")])
+            let bytes = try self.readUntil([UInt8(ascii: "]")])
             return .name(self.name(bytes))
         case "$" where self.format == .postgres:
-            let tag = try self.run(from: [first]) { byte, _ in Self.isOfWord(byte) }
-            return try self.takes("$") ? .text(try self.until(tag + [first])) : .sign("$")
+            let tag = try self.readBytes(from: [first]) { byte, _ in Self.isWordByte(byte) }
+            return try self.consume("$") ? .text(try self.readUntil(tag + [first])) : .sign("$")
         case "0"..."9":
-            let bytes = try self.run(from: [first]) { byte, before in
-                Self.isOfWord(byte) || byte == UInt8(ascii: ".")
+            let bytes = try self.readBytes(from: [first]) { byte, before in
+                Self.isWordByte(byte) || byte == UInt8(ascii: ".")
                     || before | 0x20 == UInt8(ascii: "e") && "+-".utf8.contains(byte)
             }
             if isMySQL, bytes.starts(with: "0b".utf8) { return .bits(Array(bytes.dropFirst(2))) }
             let hex = bytes.starts(with: "0x".utf8) ? SQLEscapes.hex(bytes.dropFirst(2)) : nil
             return hex.map { .bytes($0) } ?? .number(bytes)
         default:
-            return Self.isOfWord(first) ? try self.word(first) : .sign(Unicode.Scalar(first))
+            return Self.isWordByte(first) ? try self.word(first) : .sign(Unicode.Scalar(first))
         }
     }
 
@@ -289,13 +288,13 @@ struct SQLLexer {
 
     /// A word, or a value with a letter before its quote.
     private mutating func word(_ first: UInt8) throws(ClusterError) -> SQLToken? {
-        var bytes = try self.run(from: [first]) { byte, _ in
-            Self.isOfWord(byte) || byte == UInt8(ascii: "$")
+        var bytes = try self.readBytes(from: [first]) { byte, _ in
+            Self.isWordByte(byte) || byte == UInt8(ascii: "$")
         }
         // Concatenated files have byte order marks between their statements.
         if bytes.starts(with: "\u{FEFF}".utf8) { bytes.removeFirst(3) }
         if bytes.isEmpty { return nil }
-        guard bytes.count == 1, "exbn".utf8.contains(first | 0x20), try self.takes("'") else {
+        guard bytes.count == 1, "exbn".utf8.contains(first | 0x20), try self.consume("'") else {
             return .word(self.name(bytes))
         }
         let letter = Unicode.Scalar(first | 0x20)
@@ -307,12 +306,12 @@ struct SQLLexer {
         return (letter == "x" ? SQLEscapes.hex(text[...]) : nil).map { .bytes($0) } ?? .text(text)
     }
 
-    private mutating func until(_ end: [UInt8], inString: Bool = true) throws(ClusterError)
+    private mutating func readUntil(_ end: [UInt8], inString: Bool = true) throws(ClusterError)
         -> [UInt8]
     {
         var bytes: [UInt8] = []
         while !bytes.suffix(end.count).elementsEqual(end) {
-            guard let byte = try self.byte(inString: inString) else { throw self.cutOff }
+            guard let byte = try self.byte(inString: inString) else { throw self.truncationError }
             bytes.append(byte)
         }
         return bytes.dropLast(end.count)
@@ -321,14 +320,14 @@ struct SQLLexer {
     private mutating func quoted(_ quote: UInt8, hasEscapes: Bool) throws(ClusterError) -> [UInt8] {
         var bytes: [UInt8] = []
         while let byte = try self.byte(inString: true) {
-            if byte == quote, try !self.takes(Unicode.Scalar(quote)) {
-                return hasEscapes ? SQLEscapes.resolved(bytes[...], self.format) : bytes
+            if byte == quote, try !self.consume(Unicode.Scalar(quote)) {
+                return hasEscapes ? SQLEscapes.unescaped(bytes[...], self.format) : bytes
             }
             bytes.append(byte)
             guard byte == SQLEscapes.backslash else { continue }
             self.backslashLine = self.backslashLine ?? self.stream.line
             if hasEscapes, let next = try self.byte(inString: true) { bytes.append(next) }
         }
-        throw self.cutOff
+        throw self.truncationError
     }
 }

@@ -2,58 +2,58 @@ import CSQLite
 import CommandKit
 import DataModel
 
-/// A database of SQLite that anybody may have made, or may have written the statements for.
+/// An SQLite database whose file or statements are untrusted.
 final class SQLiteDatabase {
-    /// Of one statement of a dump, in thousands of the machine's steps.
+    /// The limit for one statement of a dump, in thousands of virtual machine steps.
     private static let stepsMax = 300_000
-    /// Of the temporary file into which a dump is read: 16 GB.
+    /// The size limit of the temporary database for a dump: 16 GB.
     private static let pagesMax = 4_000_000
 
     private var handle: OpaquePointer?
     private var stepsLeft = Int.max
-    private var isConfined = false
+    private var isSandboxed = false
 
-    /// Opens a file that is only read; without a path, a temporary one.
-    init(path: String?) throws(Refusal) {
+    /// Opens a file read-only, or a temporary database if the path is nil.
+    init(path: String?) throws(RowRejection) {
         let flags = path == nil ? SQLITE_OPEN_READWRITE : SQLITE_OPEN_READONLY
-        // From the root, no name is taken for an address with options.
+        // An absolute path cannot be mistaken for a URI with options.
         let name = path.map(Files.absolute) ?? ""
         guard sqlite3_open_v2(name, &self.handle, flags, nil) == SQLITE_OK else { throw self.error }
         atoll_sqlite_distrust(self.handle)
         sqlite3_busy_timeout(self.handle, 5_000)
         sqlite3_limit(self.handle, SQLITE_LIMIT_LENGTH, Int32(InputStream.recordBytesMax))
         let this = Unmanaged.passUnretained(self).toOpaque()
-        sqlite3_progress_handler(self.handle, 1_000, { SQLiteDatabase.at($0).mustStop() }, this)
+        sqlite3_progress_handler(self.handle, 1_000, { SQLiteDatabase.fromOpaque($0).mustStop() }, this)
         sqlite3_set_authorizer(
             self.handle,
-            { this, action, _, _, _, _ in SQLiteDatabase.at(this).verdict(action) },
+            { this, action, _, _, _, _ in SQLiteDatabase.fromOpaque(this).authorize(action) },
             this
         )
         if path == nil {
             self.addUnistr()
             for setting in ["max_page_count = \(Self.pagesMax)", "journal_mode = OFF"] {
-                _ = try self.texts("PRAGMA " + setting)
+                _ = try self.queryStrings("PRAGMA " + setting)
             }
         }
-        // All tables as they are at one moment; and one commit for a whole dump.
-        _ = try self.texts("BEGIN")
+        // One transaction gives a consistent snapshot, and avoids a commit per statement of a dump.
+        _ = try self.queryStrings("BEGIN")
     }
 
     deinit { sqlite3_close_v2(self.handle) }
 
-    private static func at(_ pointer: UnsafeMutableRawPointer?) -> SQLiteDatabase {
+    private static func fromOpaque(_ pointer: UnsafeMutableRawPointer?) -> SQLiteDatabase {
         guard let pointer else { preconditionFailure("SQLite gives back what it was given") }
         return Unmanaged.fromOpaque(pointer).takeUnretainedValue()
     }
 
     private func mustStop() -> Int32 {
         self.stepsLeft -= 1
-        return self.stepsLeft < 0 || Interrupt.hasCome ? 1 : 0
+        return self.stepsLeft < 0 || Interrupt.wasReceived ? 1 : 0
     }
 
     /// A dump may make, fill and change tables, and nothing else.
-    private func verdict(_ action: Int32) -> Int32 {
-        guard self.isConfined else { return SQLITE_OK }
+    private func authorize(_ action: Int32) -> Int32 {
+        guard self.isSandboxed else { return SQLITE_OK }
         switch action {
         case SQLITE_CREATE_TABLE, SQLITE_CREATE_INDEX, SQLITE_DROP_TABLE, SQLITE_ALTER_TABLE,
             SQLITE_INSERT, SQLITE_UPDATE, SQLITE_DELETE, SQLITE_SELECT, SQLITE_READ,
@@ -74,7 +74,7 @@ final class SQLiteDatabase {
             nil,
             { context, _, values in
                 guard let text = sqlite3_value_text(values?[0]) else { return }
-                let bytes = SQLEscapes.resolved(Array(String(cString: text).utf8)[...], .sqlite)
+                let bytes = SQLEscapes.unescaped(Array(String(cString: text).utf8)[...], .sqlite)
                 atoll_sqlite_result(context, String(utf8: bytes))
             },
             nil,
@@ -83,24 +83,24 @@ final class SQLiteDatabase {
         )
     }
 
-    private var error: Refusal {
-        Refusal(
+    private var error: RowRejection {
+        RowRejection(
             self.stepsLeft < 0
                 ? "a statement exceeded the execution limit"
                 : String(cString: sqlite3_errmsg(self.handle))
         )
     }
 
-    /// Carries out one statement of a dump.
-    func performConfined(_ text: [UInt8]) throws(Refusal) {
-        (self.isConfined, self.stepsLeft) = (true, Self.stepsMax)
-        defer { (self.isConfined, self.stepsLeft) = (false, .max) }
+    /// Executes one statement of a dump, with restricted actions and a step limit.
+    func executeSandboxed(_ text: [UInt8]) throws(RowRejection) {
+        (self.isSandboxed, self.stepsLeft) = (true, Self.stepsMax)
+        defer { (self.isSandboxed, self.stepsLeft) = (false, .max) }
         let query = try Query(self, text)
         while try query.step() {}
     }
 
-    /// The rows of a small answer; NULL is an empty text.
-    func texts(_ sql: String) throws(Refusal) -> [[String]] {
+    /// Returns the rows of a small result as strings; NULL is empty.
+    func queryStrings(_ sql: String) throws(RowRejection) -> [[String]] {
         let query = try Query(self, Array(sql.utf8))
         var rows: [[String]] = []
         while try query.step() {
@@ -114,7 +114,7 @@ final class SQLiteDatabase {
         private let database: SQLiteDatabase
         private var handle: OpaquePointer?
 
-        init(_ database: SQLiteDatabase, _ text: [UInt8]) throws(Refusal) {
+        init(_ database: SQLiteDatabase, _ text: [UInt8]) throws(RowRejection) {
             self.database = database
             let sql = text.map { CChar(truncatingIfNeeded: $0) }
             guard
@@ -128,7 +128,7 @@ final class SQLiteDatabase {
         var count: Int { Int(sqlite3_column_count(self.handle)) }
 
         /// False when there is no further row.
-        func step() throws(Refusal) -> Bool {
+        func step() throws(RowRejection) -> Bool {
             let status = sqlite3_step(self.handle)
             guard status == SQLITE_ROW || status == SQLITE_DONE else { throw self.database.error }
             return status == SQLITE_ROW
@@ -140,7 +140,8 @@ final class SQLiteDatabase {
             return Array(UnsafeRawBufferPointer(start: start, count: start == nil ? 0 : count))
         }
 
-        /// Nil for NULL; a number that DynamoDB cannot keep is its text.
+        /// Returns a column's value; nil for NULL, and text for a number that DynamoDB cannot
+        /// store.
         func value(_ column: Int) -> AttributeValue? {
             switch sqlite3_column_type(self.handle, Int32(column)) {
             case SQLITE_INTEGER:

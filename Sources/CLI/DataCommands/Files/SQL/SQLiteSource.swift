@@ -2,51 +2,51 @@ import CommandKit
 import DataModel
 import UserText
 
-/// A database of SQLite, or the one that its dump makes.
-final class SQLiteSource: Source {
+/// Reads the rows of an SQLite database or of an SQLite dump.
+final class SQLiteSource: ImportSource {
     let format: FileFormat
     private(set) var relations: [Relation] = []
-    var remarks: [String] {
-        self.virtualTables.map { "skipped the virtual table \($0)" } + self.dumpRemarks
+    var warnings: [String] {
+        self.virtualTables.map { "skipped the virtual table \($0)" } + self.dumpWarnings
     }
-    private var dumpRemarks: [String] = []
+    private var dumpWarnings: [String] = []
     private let name: String
     private let database: SQLiteDatabase
     private var virtualTables: [String] = []
 
-    init(_ input: Input, format: FileFormat) throws(ClusterError) {
+    init(_ input: ImportInput, format: FileFormat) throws(ClusterError) {
         self.format = format
         self.name = input.name
-        self.database = try Self.reading(input.name) { () throws(Refusal) in
+        self.database = try Self.mappingErrors(input.name) { () throws(RowRejection) in
             try SQLiteDatabase(path: format == .sqlite ? input.paths.first : nil)
         }
         if format == .sqliteDump { try self.load(input) }
-        try Self.reading(input.name) { () throws(Refusal) in try self.readSchema() }
+        try Self.mappingErrors(input.name) { () throws(RowRejection) in try self.readSchema() }
     }
 
-    private static func reading<Value>(
-        _ place: String,
+    private static func mappingErrors<Value>(
+        _ location: String,
         hint: String = "An SQLite database must be a complete, uncompressed file.",
-        _ body: () throws(Refusal) -> Value
+        _ body: () throws(RowRejection) -> Value
     ) throws(ClusterError) -> Value {
         do { return try body() } catch {
             try Interrupt.check()
-            throw ClusterError("\(place): \(Escape.terminal(error.reason, max: 300))", hint: hint)
+            throw ClusterError("\(location): \(Escape.terminal(error.reason, max: 300))", hint: hint)
         }
     }
 
-    private func load(_ input: Input) throws(ClusterError) {
+    private func load(_ input: ImportInput) throws(ClusterError) {
         var lexer = SQLLexer(input, format: .sqliteDump)
         var openedAt: Int?
-        var script = SQLScript()
+        var script = SQLScriptAnalyzer()
         while let statement = try lexer.next() {
             guard !statement.hasInvalidName else { throw lexer.invalidName }
-            script.take(statement)
+            script.analyze(statement)
             let words = statement.tokens.prefix(2).map(\.keyword)
             switch (words[0], words.last) {
             case ("BEGIN", _): openedAt = statement.line
             case ("COMMIT", _), ("END", _): openedAt = nil
-            // What adds no rows, and may name functions that only its own program has.
+            // These add no rows, and may use functions that only the original application defines.
             case ("PRAGMA", _), ("ANALYZE", _), ("CREATE", "INDEX"): continue
             case _ where statement.isOnSQLiteTable:
                 // A virtual table is dumped as a row of the schema: its kind, then its name.
@@ -57,16 +57,16 @@ final class SQLiteSource: Source {
                     self.virtualTables.append(texts[1])
                 }
             default:
-                try Self.reading(
+                try Self.mappingErrors(
                     "\(input.name):\(statement.line):\(statement.column)",
                     hint: "The file was read as an SQLite dump, which may only create and fill "
                         + "tables. For other dumps use --format postgres or --format mysql."
-                ) { () throws(Refusal) in try self.database.performConfined(statement.text) }
+                ) { () throws(RowRejection) in try self.database.executeSandboxed(statement.text) }
             }
         }
-        self.dumpRemarks = lexer.remarks
+        self.dumpWarnings = lexer.warnings
         if let (line, value) = script.changedValue {
-            self.dumpRemarks.append(
+            self.dumpWarnings.append(
                 "SQLite rounds or converts \(value) (line \(line)); --format sql keeps it"
             )
         }
@@ -84,23 +84,23 @@ final class SQLiteSource: Source {
         return String(String.UnicodeScalarView([quote] + scalars + [quote]))
     }
 
-    private static let shadows = [
+    private static let shadowTableSuffixes = [
         "data", "idx", "content", "docsize", "config", "segments", "segdir", "stat", "node",
         "parent", "rowid",
     ]
 
-    private func readSchema() throws(Refusal) {
-        let tables = try self.database.texts(
+    private func readSchema() throws(RowRejection) {
+        let tables = try self.database.queryStrings(
             "SELECT name, rootpage FROM sqlite_master WHERE type = 'table' "
                 + "AND substr(name, 1, 7) != 'sqlite_' ORDER BY rowid"
         )
         self.virtualTables += tables.filter { $0[1] == "0" }.map { $0[0] }
         let hidden = self.virtualTables.flatMap { name in
-            [name] + Self.shadows.map { name + "_" + $0 }
+            [name] + Self.shadowTableSuffixes.map { name + "_" + $0 }
         }
         for table in tables where !hidden.contains(table[0]) {
             let name = Self.quoted(table[0], by: "'")
-            let columns = try self.database.texts(
+            let columns = try self.database.queryStrings(
                 "SELECT name, type, \"notnull\", pk FROM pragma_table_xinfo(\(name))"
             )
             var relation = Relation(name: table[0])
@@ -116,7 +116,7 @@ final class SQLiteSource: Source {
             }
             relation.key = columns.filter { $0[3] != "0" }
                 .sorted { Int($0[3]) ?? 0 < Int($1[3]) ?? 0 }.map { $0[0] }
-            for part in try self.database.texts(
+            for part in try self.database.queryStrings(
                 "SELECT seq, \"table\", \"from\", \"to\", on_delete "
                     + "FROM pragma_foreign_key_list(\(name)) ORDER BY id DESC, seq"
             ) {
@@ -138,11 +138,11 @@ final class SQLiteSource: Source {
             let sql =
                 "SELECT \(names.map { Self.quoted($0, by: "\"") }.joined(separator: ", ")) "
                 + "FROM \(Self.quoted(relation.name, by: "\""))"
-            let place = "\(self.name), table \(Escape.terminal(relation.name))"
-            let query = try Self.reading(place) { () throws(Refusal) in
+            let location = "\(self.name), table \(Escape.terminal(relation.name))"
+            let query = try Self.mappingErrors(location) { () throws(RowRejection) in
                 try SQLiteDatabase.Query(self.database, Array(sql.utf8))
             }
-            while try Self.reading(place, query.step) {
+            while try Self.mappingErrors(location, query.step) {
                 let cells: Row.Cells = names.enumerated().compactMap { column, name in
                     query.value(column).map { (name, $0) }
                 }

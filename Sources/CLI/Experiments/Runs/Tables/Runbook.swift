@@ -6,26 +6,26 @@ import Primitives
 import Simulation
 import TemporaryClusters
 
-/// Takes the steps of a run that work on tables, and keeps what they took and found.
+/// Executes a run's table steps, and records their durations and findings.
 @MainLoop final class Runbook {
     private let cluster: RunCluster
     private let loop: EventLoop
     /// Where a program reads which tables to use.
     private let file: String
     private let scale: TimeScale
-    private(set) var findings = Findings()
-    /// Hears of the tables to use: the first is read, all are written.
+    private(set) var findings = TableStepResults()
+    /// Called with the tables that clients should use: they read the first and write to all.
     var onUse: ([String]) -> Void = { _ in }
-    /// Steps under way are given up.
+    /// Whether steps in flight should be abandoned.
     var isStopped = false
-    /// Those that were done, in their order.
+    /// The completed steps, in order.
     private var done: [TableStep] = []
-    /// When the first bad write was about to be made.
-    private var spoiltAt: Nanoseconds?
-    /// When each restored table was asked for.
+    /// The time just before the first corrupting write.
+    private var corruptedAt: Nanoseconds?
+    /// The time at which each restore was requested, by target table.
     private var restores: [String: Nanoseconds] = [:]
 
-    /// Names the file for programs.
+    /// The environment variable that gives programs the file's path.
     static let variable = "ATOLL_TABLES_FILE"
 
     init(_ cluster: RunCluster, file: String, _ scale: TimeScale, on loop: EventLoop) {
@@ -35,63 +35,61 @@ import TemporaryClusters
         self.loop = loop
     }
 
-    /// `origin` is the clock at the first request.
-    ///
-    /// - Returns: what came of it, for people.
-    func take(_ step: TableStep, origin: Nanoseconds) async throws(ClusterError) -> String {
-        let work = TableWork(self.cluster, in: step.region, on: self.loop) { self.isStopped }
+    /// Executes a step and describes its outcome; `origin` is the time of the first request.
+    func execute(_ step: TableStep, origin: Nanoseconds) async throws(ClusterError) -> String {
+        let work = RunbookTableClient(self.cluster, in: step.region, on: self.loop) { self.isStopped }
         let start = self.loop.now
         let outcome: String
         switch step.action {
         case .backUp:
-            try await work.backUp(step.table)
+            try await work.enablePITR(step.table)
             outcome = "PITR enabled"
-        case .spoil:
-            self.spoiltAt = self.spoiltAt ?? start
-            let count = try await work.spoil(step.table, naming: "\(Findings.badWrite)\(start)-")
-            outcome = "\(Figures.count(count, "item")) corrupted"
-        case .restore(let name, let moment):
-            try await work.restore(step.table, as: name, to: try self.time(moment, origin: origin))
+        case .corrupt:
+            self.corruptedAt = self.corruptedAt ?? start
+            let count = try await work.corrupt(step.table, naming: "\(TableStepResults.corruptWritePrefix)\(start)-")
+            outcome = "\(DisplayFormat.count(count, "item")) corrupted"
+        case .restore(let name, let restoreTime):
+            try await work.restore(step.table, as: name, to: try self.wallTime(of: restoreTime, origin: origin))
             self.restores[name] = start
-            self.findings.note(.restore, self.loop.now - start)
+            self.findings.record(.restore, self.loop.now - start)
             outcome = "\(name) is active in \(step.region)"
         case .replicate:
             let regions = try await work.replicate(step.table)
-            if let asked = self.restores[step.table], !regions.isEmpty {
-                self.findings.note(.globalAgain, self.loop.now - asked)
+            if let requestedAt = self.restores[step.table], !regions.isEmpty {
+                self.findings.record(.replicasReady, self.loop.now - requestedAt)
             }
-            outcome = "\(Figures.count(regions.count, "replica")) added"
+            outcome = "\(DisplayFormat.count(regions.count, "replica")) added"
         case .disassociate:
-            self.findings.note(.disassociation, try await work.disassociate(step.table))
+            self.findings.record(.disassociation, try await work.disassociate(step.table))
             outcome = "\(step.table) is a single-Region table in \(step.region)"
         case .use(let other):
-            try self.use([step.table] + (other.map { [$0] } ?? []))
+            try self.switchClients(to: [step.table] + (other.map { [$0] } ?? []))
             outcome = "clients read \(step.table), and write \(other == nil ? "it" : "both")"
         case .copy(let other):
-            outcome = "\(Figures.count(try await work.copy(step.table, to: other), "item")) copied"
+            outcome = "\(DisplayFormat.count(try await work.copy(step.table, to: other), "item")) copied"
         case .compare(let other):
             let (items, different) = try await work.compare(step.table, with: other)
-            self.findings.note(.differ, UInt64(different))
-            outcome = "\(different) of \(Figures.count(items, "item")) differ"
+            self.findings.record(.differ, UInt64(different))
+            outcome = "\(different) of \(DisplayFormat.count(items, "item")) differ"
         case .watch(let rule):
             let regions = self.cluster.state.regions.map(\.name)
-            let watch = RuleWatch(rule, table: step.table, in: step.region, of: regions, self.scale)
-            let end = await watch.run(in: self.cluster, on: self.loop) { self.isStopped }
-            outcome = try self.findings.note(end, self.scale)
+            let monitor = LongTimeoutProbe(rule, table: step.table, in: step.region, of: regions, self.scale)
+            let end = await monitor.run(in: self.cluster, on: self.loop) { self.isStopped }
+            outcome = try self.findings.record(end, timeScale: self.scale)
         }
         self.done.append(step)
-        self.findings.move = self.move
+        self.findings.tableSwitch = self.tableSwitch
         return outcome
     }
 
-    private func time(_ moment: TableStep.Moment, origin: Nanoseconds) throws(ClusterError)
+    private func wallTime(of restoreTime: TableStep.RestoreTime, origin: Nanoseconds) throws(ClusterError)
         -> WallTime?
     {
         let time: Nanoseconds?
-        switch moment {
+        switch restoreTime {
         case .latest: return nil
         case .time(let span): time = origin + span
-        case .beforeSpoil: time = self.spoiltAt
+        case .beforeCorruption: time = self.corruptedAt
         }
         let (now, wall) = (self.loop.now, TimeText.now)
         guard let time, time <= now else {
@@ -100,10 +98,10 @@ import TemporaryClusters
         return WallTime(nanoseconds: wall - (now - time))
     }
 
-    // MARK: What clients use
+    // MARK: The clients' tables
 
-    /// Also before the first step, so that a program always finds the file.
-    func use(_ tables: [String]) throws(ClusterError) {
+    /// Publishes the tables to use; also called before the first step, so the file always exists.
+    func switchClients(to tables: [String]) throws(ClusterError) {
         do throws(FileError) {
             try Files.write(Array(tables.map { $0 + "\n" }.joined().utf8), to: self.file)
         } catch {
@@ -112,8 +110,8 @@ import TemporaryClusters
         if !tables.isEmpty { self.onUse(tables) }
     }
 
-    /// Where clients were sent last, and all tables that steps have tied to that one.
-    private var move: Findings.Move? {
+    /// The table that clients last switched to, and all tables that steps linked to it.
+    private var tableSwitch: TableStepResults.TableSwitch? {
         guard let table = self.done.last(where: \.isUse)?.table else { return nil }
         var tied: Set<String> = [table]
         var count = 0
@@ -124,23 +122,22 @@ import TemporaryClusters
                 if !tied.isDisjoint(with: pair) { tied.formUnion(pair) }
             }
         }
-        return Findings.Move(to: table, from: tied.subtracting([table]))
+        return TableStepResults.TableSwitch(to: table, from: tied.subtracting([table]))
     }
 
-    /// Reads the table that clients use, once they have ended and regions agree.
+    /// Scans the clients' table after they have stopped and the regions have converged.
     ///
-    /// Where nobody was sent anywhere, that is the one that was spoilt. What cannot be read stays
-    /// unknown.
-    func inspect() async {
-        let last = self.done.last(where: \.isUse) ?? self.done.last { $0.action == .spoil }
+    /// Without a switch, that is the corrupted table. If the scan fails, its findings stay unknown.
+    func inspectFinalTable() async {
+        let last = self.done.last(where: \.isUse) ?? self.done.last { $0.action == .corrupt }
         guard let table = last?.table, !self.isStopped else { return }
-        // Some step has met it there.
+        // Use a region in which an earlier step accessed the table.
         let home = self.done.first { !$0.isUse && [$0.table, $0.other].contains(table) } ?? last
-        let work = TableWork(self.cluster, in: home?.region ?? "", on: self.loop) { self.isStopped }
+        let work = RunbookTableClient(self.cluster, in: home?.region ?? "", on: self.loop) { self.isStopped }
         guard let items = try? await work.scan(table) else { return }
         let names = items.compactMap { $0["w"]?["S"]?.string }
-        self.findings.move?.held = Set(names)
-        guard self.spoiltAt != nil else { return }
-        self.findings.note(.spoilt, UInt64(names.count { $0.hasPrefix(Findings.badWrite) }))
+        self.findings.tableSwitch?.held = Set(names)
+        guard self.corruptedAt != nil else { return }
+        self.findings.record(.corruptItems, UInt64(names.count { $0.hasPrefix(TableStepResults.corruptWritePrefix) }))
     }
 }

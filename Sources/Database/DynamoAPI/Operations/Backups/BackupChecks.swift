@@ -1,9 +1,9 @@
 import Primitives
 
 extension ServiceOperation {
-    /// An operation that the gateway hands to the supervisor, who keeps backups and runs jobs.
+    /// Defines an operation that the gateway forwards to the supervisor's backup service.
     ///
-    /// That has a node check the request first: by all rules that need no state.
+    /// The supervisor first has a node apply all stateless validation.
     convenience init(
         ofBackups name: String,
         _ note: String,
@@ -16,26 +16,26 @@ extension ServiceOperation {
             note,
             members: members,
             isTableOptional: isTableOptional,
-            isOfSupervisor: true
+            isSupervisorOnly: true
         ) { (tree) throws(ServiceError) in
             try check(tree)
-            return .answered(.written { _ in })
+            return .immediate(.preencoded { _ in })
         }
     }
 }
 
 extension ServiceError {
-    /// What the service behind backups, exports and imports refuses.
-    static func request(_ message: String) -> ServiceError {
+    /// Returns a validation error in the format of the backup, export and import operations.
+    static func invalidRequest(_ message: String) -> ServiceError {
         .validation("Invalid Request: " + message)
     }
 }
 
-/// What several of the operations on backups, exports and imports check alike.
+/// Validation shared by the backup, export and import operations.
 enum BackupChecks {
     /// An ARN of DynamoDB.
-    struct Parts {
-        let isOwn: Bool
+    struct ParsedARN {
+        let isOwnAccount: Bool
         let path: [String]
 
         init?(_ arn: String?) {
@@ -43,23 +43,23 @@ enum BackupChecks {
             guard let parts, parts.count == 6, parts[...2] == ["arn", "aws", "dynamodb"] else {
                 return nil
             }
-            self.isOwn = parts[4] == OwnAccount.id
+            self.isOwnAccount = parts[4] == OwnAccount.id
             self.path = parts[5].split(separator: "/", omittingEmptySubsequences: false)
                 .map(String.init)
         }
 
-        var isOfTable: Bool {
-            self.path.count >= 2 && self.path[0] == "table" && RequestedTable.isGood(self.path[1])
+        var isTableResource: Bool {
+            self.path.count >= 2 && self.path[0] == "table" && RequestedTable.isValidName(self.path[1])
         }
 
         func checkAccount() throws(ServiceError) {
-            guard self.isOwn else { throw .otherAccount }
+            guard self.isOwnAccount else { throw .otherAccount }
         }
     }
 
     /// The members of both kinds of restore.
     static let overrides = """
-        BillingModeOverride \(Choices.billingMode.alternatives)
+        BillingModeOverride \(APIEnums.billingMode.alternatives)
         GlobalSecondaryIndexOverride [GlobalSecondaryIndex]
         LocalSecondaryIndexOverride [LocalSecondaryIndex]
         ProvisionedThroughputOverride ProvisionedThroughput
@@ -68,44 +68,44 @@ enum BackupChecks {
         VectorIndexOverride [VectorIndex]
         """
 
-    /// The last part of `…:table/T/backup/ID`, or of another kind than a backup.
+    /// Validates an ARN of the form `…:table/T/KIND/ID` and returns its ID.
     @discardableResult
-    static func id(_ arn: String?, of kind: String) throws(ServiceError) -> String {
-        guard let parts = Parts(arn), parts.isOfTable, parts.path.count == 4,
+    static func resourceID(_ arn: String?, of kind: String) throws(ServiceError) -> String {
+        guard let parts = ParsedARN(arn), parts.isTableResource, parts.path.count == 4,
             parts.path[2] == kind.lowercased(), !parts.path[3].isEmpty
         else { throw .validation("Invalid \(kind) ARN") }
         try parts.checkAccount()
         return parts.path[3]
     }
 
-    /// `01489602797149-73d8d5bc`.
+    /// Returns whether a string has the form `01489602797149-73d8d5bc`.
     static func isID(_ text: String) -> Bool {
         let parts = text.split(separator: "-", omittingEmptySubsequences: false)
         return parts.map(\.utf8.count) == [14, 8] && parts[0].allSatisfy(\.isNumber)
             && parts[1].allSatisfy(\.isHexDigit)
     }
 
-    static func backupARN(_ tree: RequestTree, _ member: String = "BackupArn") throws(ServiceError)
+    static func checkBackupARN(_ tree: RequestTree, _ member: String = "BackupArn") throws(ServiceError)
     {
-        guard self.isID(try self.id(tree.string(member), of: "Backup")) else {
-            throw .request("BackupArn is not valid")
+        guard self.isID(try self.resourceID(tree.string(member), of: "Backup")) else {
+            throw .invalidRequest("BackupArn is not valid")
         }
     }
 
     /// Checks `TableArn`, if there is one.
-    static func tableARN(_ tree: RequestTree) throws(ServiceError) {
+    static func checkTableARN(_ tree: RequestTree) throws(ServiceError) {
         guard tree.has("TableArn") else { return }
-        guard let parts = Parts(tree.string("TableArn")) else {
+        guard let parts = ParsedARN(tree.string("TableArn")) else {
             throw .invalid("tableArn is not a valid ARN")
         }
-        guard parts.isOfTable, parts.path.count == 2 else {
-            throw .request("Table ARN is invalid.")
+        guard parts.isTableResource, parts.path.count == 2 else {
+            throw .invalidRequest("Table ARN is invalid.")
         }
         try parts.checkAccount()
     }
 
-    static func bulkARN(_ tree: RequestTree) throws(ServiceError) {
-        guard let parts = Parts(tree.string("BulkOperationArn")), parts.path.count == 2,
+    static func checkBulkARN(_ tree: RequestTree) throws(ServiceError) {
+        guard let parts = ParsedARN(tree.string("BulkOperationArn")), parts.path.count == 2,
             parts.path[0] == "bulk-operation"
         else { throw .validation("Invalid Bulk Operation ARN") }
         try parts.checkAccount()

@@ -4,6 +4,6 @@ extension ServiceOperation {
         "",
         members: "ExportArn! string(37..1024)"
     ) { (tree) throws(ServiceError) in
-        try BackupChecks.id(tree.string("ExportArn"), of: "Export")
+        try BackupChecks.resourceID(tree.string("ExportArn"), of: "Export")
     }
 }

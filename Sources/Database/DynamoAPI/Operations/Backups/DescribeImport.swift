@@ -4,7 +4,7 @@ extension ServiceOperation {
         "",
         members: "ImportArn! string(37..1024)"
     ) { (tree) throws(ServiceError) in
-        let id = try BackupChecks.id(tree.string("ImportArn"), of: "Import")
+        let id = try BackupChecks.resourceID(tree.string("ImportArn"), of: "Import")
         guard BackupChecks.isID(id) else { throw .validation("Invalid Import ARN") }
     }
 }

@@ -13,14 +13,14 @@ extension ServiceOperation {
             IncrementalExportSpecification, FilterSpecification
             """
     ) { (tree) throws(ServiceError) in
-        try BackupChecks.tableARN(tree)
+        try BackupChecks.checkTableARN(tree)
         try tree.checkExportType()
         if tree.has("S3SseKmsKeyId"), tree.string("S3SseAlgorithm") != "KMS" {
-            throw .request("KMS Key Id is not supported for this encryption type")
+            throw .invalidRequest("KMS Key Id is not supported for this encryption type")
         }
-        // The rest of an object's key must fit behind it.
+        // Leave room for the rest of the object key.
         if let prefix = tree.string("S3Prefix"), prefix.utf8.count > 948 {
-            throw .request("S3 Prefix is too long")
+            throw .invalidRequest("S3 Prefix is too long")
         }
         try tree.structure("FilterSpecification")?.checkFilter()
     }
@@ -35,20 +35,20 @@ extension RequestTree {
     fileprivate func checkExportType() throws(ServiceError) {
         switch (self.string("ExportType"), self.structure("IncrementalExportSpecification")) {
         case ("INCREMENTAL_EXPORT", nil):
-            throw .request(
+            throw .invalidRequest(
                 "Incremental Export Specification expected when export type is set as Incremental "
                     + "Export"
             )
         case ("INCREMENTAL_EXPORT", let period?):
             guard !period.has("ExportFromTime") else { return }
-            throw .request("ExportFromTime must be provided in IncrementalExportSpecification")
+            throw .invalidRequest("ExportFromTime must be provided in IncrementalExportSpecification")
         case (nil, _?):
-            throw .request(
+            throw .invalidRequest(
                 "Export Type expected to be Incremental Export when incremental export "
                     + "specification is provided"
             )
         case (_?, _?):
-            throw .request(
+            throw .invalidRequest(
                 "When Export Type is Full Export , Incremental Export Specification should not be "
                     + "provided"
             )
@@ -56,11 +56,12 @@ extension RequestTree {
         }
     }
 
-    /// Parses the expressions, only to refuse them in time; the export holds them against the key.
+    /// Parses the expressions to reject invalid ones early; the export checks them against the key
+    /// schema.
     fileprivate func checkFilter() throws(ServiceError) {
         let filter = try self.text.withUnsafeBufferPointer { (text) throws(ServiceError) in
             var reader = RequestReader(text)
-            return try ItemParameters(whole: "FilterSpecification", &reader, Self.filterMembers)
+            return try ItemParameters(request: "FilterSpecification", &reader, Self.filterMembers)
         }
         try filter.checkValues()
         do throws(ExpressionError) {

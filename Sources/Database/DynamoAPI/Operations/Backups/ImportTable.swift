@@ -10,8 +10,8 @@ extension ServiceOperation {
         if let format = tree.string("InputFormat"), format != "CSV",
             tree.structure("InputFormatOptions")?.has("Csv") == true
         {
-            throw .request("Unsupported InputFormatOptions for the given input format: \(format).")
+            throw .invalidRequest("Unsupported InputFormatOptions for the given input format: \(format).")
         }
-        // The other rules of a new table are those of the request that makes it.
+        // The request that creates the table validates the remaining parameters.
     }
 }

@@ -10,7 +10,7 @@ extension ServiceOperation {
         isTableOptional: true
     ) { (tree) throws(ServiceError) in
         if tree.has("ExclusiveStartBackupArn") {
-            try BackupChecks.backupARN(tree, "ExclusiveStartBackupArn")
+            try BackupChecks.checkBackupARN(tree, "ExclusiveStartBackupArn")
         }
     }
 }

@@ -7,6 +7,6 @@ extension ServiceOperation {
             \(BackupChecks.overrides)
             """
     ) { (tree) throws(ServiceError) in
-        try BackupChecks.backupARN(tree)
+        try BackupChecks.checkBackupARN(tree)
     }
 }

@@ -11,16 +11,16 @@ extension ServiceOperation {
         switch (tree.string("SourceTableArn"), tree.has("SourceTableName")) {
         case (nil, true): break
         case (_?, true):
-            throw .request("Must provide exactly one of: sourceTableArn, sourceTableName")
+            throw .invalidRequest("Must provide exactly one of: sourceTableArn, sourceTableName")
         case (nil, false):
             throw .validation(
                 "The parameter 'TableName' is required but was not present in the request"
             )
         case (let arn?, false):
-            guard let parts = BackupChecks.Parts(arn), parts.isOfTable, parts.path.count == 2 else {
+            guard let parts = BackupChecks.ParsedARN(arn), parts.isTableResource, parts.path.count == 2 else {
                 throw .invalid("sourceTableArn is not a valid ARN")
             }
-            guard parts.isOwn else {
+            guard parts.isOwnAccount else {
                 throw .validation(
                     "This action is only supported by accounts that match the resource owner’s "
                         + "account."
@@ -30,13 +30,13 @@ extension ServiceOperation {
         switch (tree.has("RestoreDateTime"), tree.bool("UseLatestRestorableTime") ?? false) {
         case (true, false), (false, true): break
         case (true, true):
-            throw .request(
+            throw .invalidRequest(
                 "Both RestoreDateTime and UseLatestRestorableTime cannot be set for point-in-time "
                     + "restore request. Please specify either RestoreDateTime time or "
                     + "UseLatestRestorableTime"
             )
         case (false, false):
-            throw .request(
+            throw .invalidRequest(
                 "Either one of RestoreDateTime or UseLatestRestorableTime must be specified, but "
                     + "not both"
             )

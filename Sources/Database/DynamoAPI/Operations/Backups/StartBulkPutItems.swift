@@ -9,10 +9,10 @@ extension ServiceOperation {
     ) { (tree) throws(ServiceError) in
         let output = tree.structure("OutputS3Configuration")
         guard output?.strings("OutputType") != [] else {
-            throw .request("OutputS3Configuration.OutputType cannot be empty")
+            throw .invalidRequest("OutputS3Configuration.OutputType cannot be empty")
         }
         guard output?.has("S3Bucket") == true else {
-            throw .request("OutputS3Configuration.S3Bucket is invalid")
+            throw .invalidRequest("OutputS3Configuration.S3Bucket is invalid")
         }
     }
 }

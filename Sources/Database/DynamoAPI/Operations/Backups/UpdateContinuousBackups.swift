@@ -4,11 +4,11 @@ extension ServiceOperation {
         "PITR is set per replica",
         members: "TableName string, PointInTimeRecoverySpecification!"
     ) { (tree) throws(ServiceError) in
-        let wish = tree.structure("PointInTimeRecoverySpecification")
-        if wish?.bool("PointInTimeRecoveryEnabled") == false,
-            wish?.has("RecoveryPeriodInDays") == true
+        let specification = tree.structure("PointInTimeRecoverySpecification")
+        if specification?.bool("PointInTimeRecoveryEnabled") == false,
+            specification?.has("RecoveryPeriodInDays") == true
         {
-            throw .request(
+            throw .invalidRequest(
                 "Cannot specify RecoveryPeriodInDays when disabling point-in-time recovery."
             )
         }

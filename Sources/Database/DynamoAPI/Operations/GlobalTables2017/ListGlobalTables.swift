@@ -7,8 +7,8 @@ extension ServiceOperation {
         "always empty",
         members: "ExclusiveStartGlobalTableName name, Limit integer(1..), RegionName string"
     ) { _ in
-        .answered(
-            .written { writer in
+        .immediate(
+            .preencoded { writer in
                 writer.beginArray("GlobalTables")
                 writer.endArray()
             }

@@ -1,5 +1,7 @@
-/// Global tables of version 2017.11.29, which the service has withdrawn: it makes none, so there
-/// are none. Its words are those recorded by aws-emulator-evaluation-suite and ack-api-quirks.
+/// Errors for global tables version 2017.11.29, which DynamoDB no longer creates, so none can
+/// exist.
+///
+/// The messages are those recorded by aws-emulator-evaluation-suite and ack-api-quirks.
 extension ServiceError {
     static let withdrawn = ServiceError.invalid(
         "DynamoDB global tables version 2017.11.29 is not supported. We recommend using DynamoDB "

@@ -20,7 +20,7 @@ public struct BatchGetTable: Equatable, Sendable {
     public var projection: [UInt8]?
     /// `AttributesToGet`; never with an expression.
     public var attributesToGet: [[UInt8]]?
-    /// Names only.
+    /// The expression attribute names; reads by key have no values.
     public var bindings = ExpressionBindings()
 
     public init(table: String, keys: [Item]) {
@@ -29,13 +29,13 @@ public struct BatchGetTable: Equatable, Sendable {
     }
 }
 
-/// The answer to `BatchGetItem`.
+/// The response to `BatchGetItem`.
 public struct BatchGetItemResponse: Equatable, Sendable {
     /// One entry for each table of the request.
     public var results: [BatchGetResult]
-    /// What the request may be repeated with; tables without a key left are absent.
+    /// The keys to retry, omitting tables that have none left.
     public var unprocessed: [BatchGetTable]
-    /// Empty when the request did not ask.
+    /// The consumed capacity, or empty if it was not requested.
     public var consumed: [ConsumedCapacity]
 
     public init(
@@ -68,18 +68,18 @@ extension ServiceOperation {
         .reads
     ) { (reader) throws(ServiceError) in
         var tables: [BatchGetParameters] = []
-        let members = try BatchMembers(
+        let members = try BatchRequestParameters(
             &reader,
             "BatchGetItemInput",
-            JSONMismatch.namespace + "KeysAndAttributes",
-            ReturnOptions(ofWrites: false)
+            JSONTypeMismatch.namespace + "KeysAndAttributes",
+            ReturnOptions(isWrite: false)
         ) { (reader, table) throws(ServiceError) in
             tables.append(try BatchGetParameters(&reader, table: table))
         }
-        var constraints = Constraints()
+        var constraints = ConstraintValidator()
         let (consumed, _) = try members.check("BatchGetItem", &constraints)
         for table in tables { table.check(&constraints) }
-        try constraints.check()
+        try constraints.throwIfViolated()
         if tables.contains(where: { $0.projection != nil }),
             tables.contains(where: { $0.attributesToGet != nil })
         {
@@ -93,7 +93,7 @@ extension ServiceOperation {
         var request = BatchGetItemRequest(tables: [])
         request.returnConsumedCapacity = consumed
         for table in tables {
-            request.tables.append(try table.checked())
+            request.tables.append(try table.validated())
             total += table.keys.count
             guard total <= BatchGetItemRequest.keysMax else {
                 throw .validation("Too many items requested for the BatchGetItem call")
@@ -103,13 +103,13 @@ extension ServiceOperation {
     }
 }
 
-/// What a BatchGetItem asks of one table, typed but not yet checked.
+/// One table's part of a BatchGetItem request, parsed but not yet validated.
 private struct BatchGetParameters {
     let table: String
-    /// Nil without `Keys`.
+    /// The number of keys, or nil if `Keys` is absent.
     private(set) var keyCount: Int?
     private(set) var keys: [Item] = []
-    private var problem: AttributeProblem?
+    private var problem: AttributeViolation?
     private var consistentRead: Bool?
     private(set) var projection: [UInt8]?
     private var names: [NameBinding]?
@@ -127,7 +127,7 @@ private struct BatchGetParameters {
             } else if parameter == .projectionExpression {
                 self.projection = try reader.bytes()
             } else if parameter == .expressionAttributeNames {
-                self.names = try Bindings.names(&reader)
+                self.names = try BindingsReader.names(&reader)
             } else if parameter == .attributesToGet {
                 self.attributesToGet = try ItemParameters.attributeNames(&reader)
             } else {
@@ -137,7 +137,7 @@ private struct BatchGetParameters {
     }
 
     private mutating func readKeys(_ reader: inout RequestReader) throws(ServiceError) {
-        guard self.keyCount == nil else { throw reader.duplicate() }
+        guard self.keyCount == nil else { throw reader.duplicateMemberError() }
         var count = 0
         try reader.beginArray(.list)
         while try reader.nextElement() {
@@ -149,20 +149,20 @@ private struct BatchGetParameters {
         self.keyCount = count
     }
 
-    func check(_ constraints: inout Constraints) {
+    func check(_ constraints: inout ConstraintValidator) {
         let path = "requestItems.\(self.table).member."
         let hidden = "RequestItems.\(self.table).member.Keys"
         if let count = self.keyCount {
-            constraints.length(count, in: 1...BatchGetItemRequest.keysMax, hidden: hidden)
+            constraints.checkLength(count, in: 1...BatchGetItemRequest.keysMax, member: hidden)
         } else {
-            constraints.notNull(false, at: path + "keys")
+            constraints.checkNotNull(false, at: path + "keys")
         }
         if let names = self.attributesToGet, names.isEmpty {
-            constraints.violate("[]", at: path + "attributesToGet", Constraints.lengthAtLeast + "1")
+            constraints.addViolation("[]", at: path + "attributesToGet", ConstraintValidator.lengthAtLeast + "1")
         }
     }
 
-    func checked() throws(ServiceError) -> BatchGetTable {
+    func validated() throws(ServiceError) -> BatchGetTable {
         if self.names != nil, self.projection == nil {
             throw .validation(
                 "ExpressionAttributeNames can only be specified when using expressions"
@@ -184,9 +184,9 @@ private struct BatchGetParameters {
 }
 
 extension JSONWriter {
-    mutating func write(_ answer: BatchGetItemResponse) {
+    mutating func write(_ response: BatchGetItemResponse) {
         self.beginObject("Responses")
-        for result in answer.results {
+        for result in response.results {
             self.name(result.table)
             self.beginArray()
             for item in result.items { self.item(item) }
@@ -194,9 +194,9 @@ extension JSONWriter {
         }
         self.endObject()
         self.beginObject("UnprocessedKeys")
-        for table in answer.unprocessed { self.write(table) }
+        for table in response.unprocessed { self.write(table) }
         self.endObject()
-        self.write(answer.consumed)
+        self.write(response.consumed)
     }
 
     /// A member of `RequestItems` or `UnprocessedKeys`.

@@ -10,8 +10,8 @@ public struct BatchWriteItemRequest: Equatable, Sendable {
     /// `ReturnItemCollectionMetrics` is `SIZE`.
     public var returnsCollectionSizes = false
 
-    /// Whether the answer tells what each write took or made.
-    public var isCounted: Bool {
+    /// Whether the response reports consumed capacity or item collection sizes.
+    public var reportsMetrics: Bool {
         self.returnConsumedCapacity != .none || self.returnsCollectionSizes
     }
 
@@ -36,11 +36,11 @@ public enum BatchWrite: Equatable, Sendable {
     case delete(key: Item)
 }
 
-/// The answer to `BatchWriteItem`.
+/// The response to `BatchWriteItem`.
 public struct BatchWriteItemResponse: Equatable, Sendable {
     public var unprocessed: [BatchWriteTable]
     public var consumed: [ConsumedCapacity]
-    /// Of the tables with local indexes, when the request asked.
+    /// The item collection sizes of tables with local indexes, if requested.
     public var collections: [TableCollections]
 
     public init(
@@ -65,18 +65,18 @@ extension ServiceOperation {
         var problem: ServiceError?
         var hasBadCount = false
         var missing: [String] = []
-        let members = try BatchMembers(
+        let members = try BatchRequestParameters(
             &reader,
             "BatchWriteItemInput",
-            "java.util.List<\(JSONMismatch.namespace)WriteRequest>",
-            ReturnOptions(ofWrites: true)
+            "java.util.List<\(JSONTypeMismatch.namespace)WriteRequest>",
+            ReturnOptions(isWrite: true)
         ) { (reader, table) throws(ServiceError) in
             var writes = BatchWriteTable(table: table, writes: [])
             try reader.beginArray(.list)
             var count = 0
             while try reader.nextElement() {
                 count += 1
-                let entry = try WriteEntry(&reader)
+                let entry = try BatchWriteEntry(&reader)
                 if let write = entry.write { writes.writes.append(write) }
                 problem = problem ?? entry.problem
                 missing += entry.missing.map {
@@ -86,32 +86,31 @@ extension ServiceOperation {
             if count < 1 || count > BatchWriteItemRequest.writesMax { hasBadCount = true }
             tables.append(writes)
         }
-        var constraints = Constraints()
-        let (consumed, tellsSizes) = try members.check("BatchWriteItem", &constraints)
+        var constraints = ConstraintValidator()
+        let (consumed, returnsSizes) = try members.check("BatchWriteItem", &constraints)
         if hasBadCount {
-            constraints.violate(
+            constraints.addViolation(
                 members.shown,
                 at: "requestItems",
-                "Map value must satisfy constraint: [\(Constraints.lengthAtMost)25, "
-                    + "\(Constraints.lengthAtLeast)1]"
+                "Map value must satisfy constraint: [\(ConstraintValidator.lengthAtMost)25, "
+                    + "\(ConstraintValidator.lengthAtLeast)1]"
             )
         }
-        for path in missing { constraints.notNull(false, at: path) }
-        try constraints.check()
+        for path in missing { constraints.checkNotNull(false, at: path) }
+        try constraints.throwIfViolated()
         if let problem { throw problem }
         guard tables.reduce(0, { $0 + $1.writes.count }) <= BatchWriteItemRequest.writesMax else {
             throw .validation("Too many items requested for the BatchWriteItem call")
         }
         var request = BatchWriteItemRequest(tables: tables)
         request.returnConsumedCapacity = consumed
-        request.returnsCollectionSizes = tellsSizes
+        request.returnsCollectionSizes = returnsSizes
         return .batchWriteItem(request)
     }
 }
 
-/// One entry of a BatchWriteItem, `{"PutRequest": {"Item": …}}` or `{"DeleteRequest": {"Key": …}}`,
-/// or what is wrong with it.
-private struct WriteEntry {
+/// One parsed `PutRequest` or `DeleteRequest` of a BatchWriteItem, or its validation error.
+private struct BatchWriteEntry {
     var write: BatchWrite?
     var problem: ServiceError?
     /// The required members that are not there.
@@ -127,9 +126,9 @@ private struct WriteEntry {
         try reader.beginObject(.valueStructure("WriteRequest"))
         while let name = try reader.nextMember() {
             if reader.json.isText(name, "PutRequest") {
-                try self.take(&reader, "PutRequest", "Item") { .put($0) }
+                try self.readWriteRequest(&reader, "PutRequest", "Item") { .put($0) }
             } else if reader.json.isText(name, "DeleteRequest") {
-                try self.take(&reader, "DeleteRequest", "Key") { .delete(key: $0) }
+                try self.readWriteRequest(&reader, "DeleteRequest", "Key") { .delete(key: $0) }
             } else {
                 try reader.skip()
                 continue
@@ -140,7 +139,7 @@ private struct WriteEntry {
     }
 
     /// Reads the one map that a write request holds.
-    private mutating func take(
+    private mutating func readWriteRequest(
         _ reader: inout RequestReader,
         _ shape: String,
         _ member: StaticString,
@@ -153,7 +152,7 @@ private struct WriteEntry {
                 try reader.skip()
                 continue
             }
-            guard !isThere else { throw reader.duplicate() }
+            guard !isThere else { throw reader.duplicateMemberError() }
             isThere = true
             let (item, problem) = try ItemParameters.attributes(&reader)
             self.problem = self.problem ?? problem?.error(.plain)
@@ -166,18 +165,18 @@ private struct WriteEntry {
             }
         }
         if !isThere {
-            self.missing.append(Constraints.path(shape) + "." + Constraints.path("\(member)"))
+            self.missing.append(ConstraintValidator.path(shape) + "." + ConstraintValidator.path("\(member)"))
         }
     }
 }
 
 extension JSONWriter {
-    mutating func write(_ answer: BatchWriteItemResponse) {
+    mutating func write(_ response: BatchWriteItemResponse) {
         self.beginObject("UnprocessedItems")
-        for table in answer.unprocessed { self.write(table) }
+        for table in response.unprocessed { self.write(table) }
         self.endObject()
-        self.write(answer.consumed)
-        self.write(answer.collections)
+        self.write(response.consumed)
+        self.write(response.collections)
     }
 
     /// A member of `RequestItems` or `UnprocessedItems`.

@@ -5,6 +5,6 @@ extension ServiceOperation {
         .write,
         .writes
     ) { (reader) throws(ServiceError) in
-        try ItemWrite.replacing(.key, "DeleteItemInput", &reader) { .delete(key: $0) }
+        try ItemWrite.decodePutOrDelete(subject: .key, shape: "DeleteItemInput", from: &reader) { .delete(key: $0) }
     }
 }

@@ -10,13 +10,13 @@ public struct GetItemRequest: Equatable, Sendable {
     public var projection: [UInt8]?
     /// `AttributesToGet`; never with an expression.
     public var attributesToGet: [[UInt8]]?
-    /// Names only.
+    /// The expression attribute names; reads by key have no values.
     public var bindings = ExpressionBindings()
     public var returnConsumedCapacity: ReturnConsumedCapacity = .none
-    /// A client asked for it in PartiQL, and is answered in the form of that.
+    /// Whether the read came from a PartiQL statement and needs a PartiQL response.
     public var isStatement = false
-    /// The answer carries a ``VersionNote``.
-    public var tellsVersions = false
+    /// Whether the response reports the item's version.
+    public var reportsVersions = false
 
     public init(table: String, key: Item) {
         self.table = table
@@ -24,7 +24,7 @@ public struct GetItemRequest: Equatable, Sendable {
     }
 }
 
-/// The answer to `GetItem`; no item when none has the key.
+/// The response to `GetItem`, whose item is nil if the key does not exist.
 public struct GetItemResponse: Equatable, Sendable {
     public var item: Item?
     public var consumed: ConsumedCapacity?
@@ -47,7 +47,7 @@ extension ServiceOperation {
         .read,
         .reads
     ) { (reader) throws(ServiceError) in
-        let parameters = try ItemParameters(whole: "GetItemInput", &reader, members)
+        let parameters = try ItemParameters(request: "GetItemInput", &reader, members)
         if let table = parameters.table(ifOnlyWith: .key) {
             var request = GetItemRequest(table: table, key: try parameters.checkedKey())
             request.consistentRead = parameters.consistentRead
@@ -56,7 +56,7 @@ extension ServiceOperation {
         let checked = try parameters.checkRead(requiresKey: true)
         try parameters.checkExpressions([.projectionExpression], legacy: [.attributesToGet])
         var request = GetItemRequest(table: checked.table, key: try parameters.checkedKey())
-        try parameters.checkLegacyTogether()
+        try parameters.checkLegacyCombination()
         request.consistentRead = parameters.consistentRead
         request.projection = parameters.projection
         request.attributesToGet = parameters.legacy?.attributesToGet
@@ -67,8 +67,8 @@ extension ServiceOperation {
 }
 
 extension JSONWriter {
-    mutating func write(_ answer: GetItemResponse) {
-        if let item = answer.item { self.member("Item", item) }
-        self.write(answer.consumed)
+    mutating func write(_ response: GetItemResponse) {
+        if let item = response.item { self.member("Item", item) }
+        self.write(response.consumed)
     }
 }

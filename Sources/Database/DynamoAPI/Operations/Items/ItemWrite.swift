@@ -19,12 +19,12 @@ public struct ItemWrite: Equatable, Sendable {
     public var action: Action
     /// `AttributeUpdates`; never with an expression.
     public var attributeUpdates: [LegacyUpdate] = []
-    public var terms = WriteTerms()
+    public var options = ItemWriteOptions()
 
     public init(table: String, action: Action, condition: [UInt8]? = nil) {
         self.table = table
         self.action = action
-        self.terms.condition = condition
+        self.options.condition = condition
     }
 
     /// The key attributes, or the whole item of a put.
@@ -36,38 +36,38 @@ public struct ItemWrite: Equatable, Sendable {
     }
 }
 
-/// What writes are told beside their change: a condition, and what to answer of the item.
-public struct WriteTerms: Equatable, Sendable {
-    /// Never nil for a check.
+/// A write's condition and the options that control its response.
+public struct ItemWriteOptions: Equatable, Sendable {
+    /// The condition expression, which a `ConditionCheck` always has.
     public var condition: [UInt8]?
     /// `Expected` and `ConditionalOperator`; never with an expression.
     public var expected: LegacyConditions?
     public var bindings = ExpressionBindings()
-    /// Of all but UpdateItem only `none` and `allOld`.
+    /// The attributes to return; only UpdateItem allows values other than `none` and `allOld`.
     public var returnValues: ReturnValues = .none
     /// `ReturnValuesOnConditionCheckFailure` is `ALL_OLD`.
     public var returnsItemOnConditionFailure = false
     /// `ReturnItemCollectionMetrics` is `SIZE`.
     public var returnsCollectionSize = false
     public var returnConsumedCapacity: ReturnConsumedCapacity = .none
-    /// The answer carries a ``VersionNote``.
-    public var tellsVersions = false
-    /// It was made with this table's key in mind, and is not for a later one of its name.
+    /// Whether the response reports the item's versions.
+    public var reportsVersions = false
+    /// The table for which the write was prepared, so that it cannot apply to a recreated table.
     public var table: TableID?
 
     public init() {}
 }
 
-/// `ReturnValues`: which attributes a write answers with.
+/// The attributes that a write returns.
 public enum ReturnValues: UInt8, Equatable, Sendable, CaseIterable {
     case none, allOld, updatedOld, allNew, updatedNew
 }
 
-/// The answer to a single write; `attributes` as `ReturnValues` asked, absent when there are none.
+/// The response to a single-item write, with the attributes that `ReturnValues` requested, if any.
 public struct ItemChangedResponse: Equatable, Sendable {
     public var attributes: Item?
     public var consumed: ConsumedCapacity?
-    /// In tables with local indexes, when the request asked.
+    /// The item collection size, if requested and the table has local indexes.
     public var collection: ItemCollectionSize?
 
     public init(
@@ -91,151 +91,150 @@ extension ItemWrite {
         .returnItemCollectionMetrics, .expected, .conditionalOperator,
     ])
 
-    /// Reads a write that leaves nothing of the item that was there: `subject` is its new item, or
-    /// its key.
-    static func replacing(
-        _ subject: ItemParameter,
-        _ shape: String,
-        _ reader: inout RequestReader,
-        _ action: (Item) -> Action
+    /// Decodes a PutItem or DeleteItem, whose `subject` is the new item or the key.
+    static func decodePutOrDelete(
+        subject: ItemParameter,
+        shape: String,
+        from reader: inout RequestReader,
+        action: (Item) -> Action
     ) throws(ServiceError) -> Operation {
         var members = Self.members
         members.insert(subject)
-        let parameters = try ItemParameters(whole: shape, &reader, members, .counted)
+        let parameters = try ItemParameters(request: shape, &reader, members, .counted)
         func checkedSubject() throws(ServiceError) -> Item {
             subject == .item ? try parameters.checkedItem() : try parameters.checkedKey()
         }
         if let table = parameters.table(ifOnlyWith: subject) {
             return .write(ItemWrite(table: table, action: action(try checkedSubject())))
         }
-        let terms = try parameters.checkWrite(requiring: subject)
+        let options = try parameters.checkWrite(requiring: subject)
         try parameters.checkExpressions(
             [.conditionExpression],
             legacy: [.expected, .conditionalOperator]
         )
         let item = try checkedSubject()
-        guard terms.returnValues == .none || terms.returnValues == .allOld else {
-            throw .counted("ReturnValues can only be ALL_OLD or NONE")
+        guard options.returnValues == .none || options.returnValues == .allOld else {
+            throw .singleViolation("ReturnValues can only be ALL_OLD or NONE")
         }
-        try parameters.checkLegacyTogether()
+        try parameters.checkLegacyCombination()
         var write = ItemWrite(table: parameters.table ?? "", action: action(item))
-        write.terms = try parameters.completed(terms)
+        write.options = try parameters.addingCondition(options)
         return .write(write)
     }
 }
 
-/// What the members of a single write must satisfy, in the service's order and words.
+/// Validates single-item writes, with DynamoDB's order of checks and its messages.
 extension ItemParameters {
-    /// Checks a PutItem, UpdateItem or DeleteItem: first the table's name alone, then what is
-    /// required, then the enumerations.
+    /// Validates a PutItem, UpdateItem or DeleteItem: the required members, table name and
+    /// enumerations.
     ///
-    /// Order and words are those that the service has had since June 2026; the list that names
-    /// `UPDATE_NEW` is its own slip. UpdateItem stops at the first bad enumeration, the other two
-    /// tell all.
+    /// The order and messages match DynamoDB as of June 2026, including its typo `UPDATE_NEW`.
+    /// UpdateItem stops at the first invalid enumeration; the other two report all.
     func checkWrite(
         requiring required: ItemParameter,
         stopsEarly: Bool = false
-    ) throws(ServiceError) -> WriteTerms {
-        guard self.present.contains(required) else { throw self.incomplete(required) }
+    ) throws(ServiceError) -> ItemWriteOptions {
+        guard self.present.contains(required) else { throw self.missingSubjectError(required) }
         try self.checkTable()
-        var terms = WriteTerms()
-        // Most writes ask for nothing beside their change.
+        var options = ItemWriteOptions()
+        // Fast path: most writes have no options.
         guard !self.present.isDisjoint(with: Self.options) || self.legacy != nil else {
-            return terms
+            return options
         }
-        var constraints = Constraints()
-        let capacity = { (constraints: inout Constraints) in
+        var constraints = ConstraintValidator()
+        let capacity = { (constraints: inout ConstraintValidator) in
             constraints.choice(
                 self.consumedCapacity,
-                of: Choices.consumedCapacity,
+                of: APIEnums.consumedCapacity,
                 at: "returnConsumedCapacity"
             )
         }
         let early = stopsEarly ? nil : capacity(&constraints)
-        if let choice = constraints.told(
+        if let choice = constraints.choice(
             self.returnValues,
-            of: Choices.returnValues,
-            "Failed to satisfy constraint: Member must satisfy enum value set: "
+            of: APIEnums.returnValues,
+            message: "Failed to satisfy constraint: Member must satisfy enum value set: "
                 + "[ALL_OLD, UPDATED_OLD, ALL_NEW, UPDATE_NEW, NONE]"
         ) {
-            terms.returnValues = choice
+            options.returnValues = choice
         }
-        if stopsEarly { try constraints.check() }
+        if stopsEarly { try constraints.throwIfViolated() }
         let late = stopsEarly ? capacity(&constraints) : nil
-        terms.returnConsumedCapacity = early ?? late ?? .none
-        // Of this one it does not count.
-        if stopsEarly { try constraints.checkUncounted() }
-        terms.returnsCollectionSize =
-            constraints.told(
+        options.returnConsumedCapacity = early ?? late ?? .none
+        // DynamoDB reports this violation without the error count prefix.
+        if stopsEarly { try constraints.throwFirstViolation() }
+        options.returnsCollectionSize =
+            constraints.choice(
                 self.collectionMetrics,
-                of: Choices.collectionMetrics,
-                "ReturnItemCollectionMetrics can only be SIZE or NONE"
+                of: APIEnums.collectionMetrics,
+                message: "ReturnItemCollectionMetrics can only be SIZE or NONE"
             ) ?? false
-        if stopsEarly { try constraints.check() }
-        terms.returnsItemOnConditionFailure =
+        if stopsEarly { try constraints.throwIfViolated() }
+        options.returnsItemOnConditionFailure =
             constraints.choice(
                 self.onConditionFailure,
-                of: Choices.onConditionFailure,
+                of: APIEnums.onConditionFailure,
                 at: "returnValuesOnConditionCheckFailure"
             ) ?? false
         self.legacy?.checkOperator(&constraints)
         self.legacy?.check(&constraints)
-        try constraints.check()
-        return terms
+        try constraints.throwIfViolated()
+        return options
     }
 
-    /// What a write may ask for beside its change.
+    /// The parameters that control a write's response.
     private static let options = ItemParameterSet([
         .returnValues, .returnValuesOnConditionCheckFailure, .returnConsumedCapacity,
         .returnItemCollectionMetrics,
     ])
 
-    /// Adds to what a write is told its condition, checked together with its values.
-    func completed(_ terms: WriteTerms) throws(ServiceError) -> WriteTerms {
-        var terms = terms
-        if self.legacy != nil { terms.expected = try self.checkedExpectations() }
+    /// Validates a write's condition values and adds the condition to its options.
+    func addingCondition(_ options: ItemWriteOptions) throws(ServiceError) -> ItemWriteOptions {
+        var options = options
+        if self.legacy != nil { options.expected = try self.checkedExpectations() }
         if self.valuesProblem != nil { try self.checkValues() }
-        terms.condition = self.condition
-        terms.bindings = self.bindings
-        return terms
+        options.condition = self.condition
+        options.bindings = self.bindings
+        return options
     }
 
-    /// Checks the table's name, without which nothing else is looked at.
+    /// Validates the table name, whose errors take precedence over later checks.
     private func checkTable() throws(ServiceError) {
-        if let table = self.table, RequestedTable.isGood(table) { return }
-        try Constraints.checkTableLength(self.table)
-        var constraints = Constraints()
-        constraints.notNull(self.table != nil, at: "tableName")
-        constraints.name(self.table, at: "tableName")
-        try constraints.check()
+        if let table = self.table, RequestedTable.isValidName(table) { return }
+        try ConstraintValidator.checkTableLength(self.table)
+        var constraints = ConstraintValidator()
+        constraints.checkNotNull(self.table != nil, at: "tableName")
+        constraints.checkName(self.table, at: "tableName")
+        try constraints.throwIfViolated()
     }
 
-    /// Without its item or key a write is told of all that its model refuses, in an order and in
-    /// words that nothing else has.
-    private func incomplete(_ required: ItemParameter) -> ServiceError {
-        var constraints = Constraints()
+    /// Returns the error for a write without its item or key.
+    ///
+    /// DynamoDB then lists all model violations, in an order and wording that it uses nowhere else.
+    private func missingSubjectError(_ required: ItemParameter) -> ServiceError {
+        var constraints = ConstraintValidator()
         _ = constraints.choice(
             self.consumedCapacity,
-            of: Choices.consumedCapacity,
+            of: APIEnums.consumedCapacity,
             at: "returnConsumedCapacity"
         )
-        constraints.notNull(self.table != nil, at: "tableName")
+        constraints.checkNotNull(self.table != nil, at: "tableName")
         if self.table?.isEmpty == true {
-            constraints.length(of: "", in: 1...Int.max, at: "tableName")
+            constraints.checkLength(of: "", in: 1...Int.max, at: "tableName")
         } else {
-            constraints.name(self.table, at: "tableName")
+            constraints.checkName(self.table, at: "tableName")
         }
-        _ = constraints.choice(self.returnValues, of: Choices.returnValues, at: "returnValues")
-        constraints.notNull(false, at: Constraints.path("\(required.name)"))
-        return constraints.refusal
+        _ = constraints.choice(self.returnValues, of: APIEnums.returnValues, at: "returnValues")
+        constraints.checkNotNull(false, at: ConstraintValidator.path("\(required.name)"))
+        return constraints.rejection
     }
 }
 
 extension JSONWriter {
-    mutating func write(_ answer: ItemChangedResponse) {
-        if let attributes = answer.attributes { self.member("Attributes", attributes) }
-        self.write(answer.consumed)
-        if let collection = answer.collection {
+    mutating func write(_ response: ItemChangedResponse) {
+        if let attributes = response.attributes { self.member("Attributes", attributes) }
+        self.write(response.consumed)
+        if let collection = response.collection {
             self.name("ItemCollectionMetrics")
             self.writeObject(collection)
         }

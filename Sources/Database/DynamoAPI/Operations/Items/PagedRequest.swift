@@ -1,7 +1,7 @@
 public import DataModel
 import JSON
 
-/// What Query and Scan are told alike.
+/// The parameters that Query and Scan share.
 protocol PagedRequest {
     var index: String? { get set }
     var filter: [UInt8]? { get set }
@@ -16,7 +16,7 @@ protocol PagedRequest {
 }
 
 extension PagedRequest {
-    mutating func take(_ parameters: ItemParameters, _ checked: ItemParameters.Checked) {
+    mutating func apply(_ parameters: ItemParameters, checked: ItemParameters.ValidatedRead) {
         self.index = parameters.index
         self.filter = parameters.filter
         self.projection = parameters.projection
@@ -37,12 +37,12 @@ public enum Select: UInt8, Equatable, Sendable, CaseIterable {
 
 /// A page of Query or Scan.
 public struct PageResponse: Equatable, Sendable {
-    /// Nil when the request asked for the count alone.
+    /// The items, or nil if the request selected only the count.
     public var items: [Item]?
     public var count: Int
     /// Items read before the filter.
     public var scannedCount: Int
-    /// Their bytes; no client is told.
+    /// The size of the scanned items, which is not sent to clients.
     public var scannedBytes = 0
     public var lastEvaluatedKey: Item?
     public var consumed: ConsumedCapacity?

@@ -15,7 +15,7 @@ public struct QueryRequest: PagedRequest, Equatable, Sendable {
     /// `AttributesToGet`; never with an expression.
     public var attributesToGet: [[UInt8]]?
     public var bindings = ExpressionBindings()
-    /// Nil: every attribute, or those of the projection expression.
+    /// The `Select` value; nil selects all attributes, or those of the projection expression.
     public var select: Select?
     public var limit: Int?
     public var scansForward = true
@@ -43,7 +43,7 @@ extension ServiceOperation {
         .read,
         .reads
     ) { (reader) throws(ServiceError) in
-        let parameters = try ItemParameters(whole: "QueryInput", &reader, members)
+        let parameters = try ItemParameters(request: "QueryInput", &reader, members)
         let checked = try parameters.checkRead(isQuery: true)
         try parameters.checkLimit(isQuery: true)
         try parameters.checkExpressions(
@@ -52,7 +52,7 @@ extension ServiceOperation {
         )
         var request = QueryRequest(table: checked.table, keyCondition: parameters.keyCondition)
         request.queryFilter = try parameters.checkedFilter()
-        try parameters.checkLegacyTogether()
+        try parameters.checkLegacyCombination()
         try parameters.checkStartKey()
         guard parameters.keyCondition != nil || parameters.legacy?.keyConditions != nil else {
             throw .validation(
@@ -64,7 +64,7 @@ extension ServiceOperation {
         request.keyConditions = try parameters.checkedKeyConditions()
         try parameters.checkSelect(checked.select)
         request.scansForward = parameters.scansForward
-        request.take(parameters, checked)
+        request.apply(parameters, checked: checked)
         return .query(request)
     }
 }

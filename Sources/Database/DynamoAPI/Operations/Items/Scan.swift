@@ -23,7 +23,7 @@ public struct ScanRequest: PagedRequest, Equatable, Sendable {
     public init(table: String) { self.table = table }
 }
 
-/// The part of a parallel scan: `Segment` of `TotalSegments`.
+/// The part of a parallel scan: `JournalSegment` of `TotalSegments`.
 public struct ScanSegment: Equatable, Sendable {
     /// `0..<total`.
     public var index: Int
@@ -35,7 +35,7 @@ public struct ScanSegment: Equatable, Sendable {
         self.total = total
     }
 
-    /// The first and the last token of the segment: the circle is cut into `total` equal parts.
+    /// The segment's first and last token, when the hash ring is divided into `total` equal parts.
     public var tokens: (first: Token, last: Token) {
         guard self.total > 1 else { return (0, .max) }
         let total = UInt64(self.total)
@@ -60,21 +60,21 @@ extension ServiceOperation {
         .read,
         .reads
     ) { (reader) throws(ServiceError) in
-        let parameters = try ItemParameters(whole: "ScanInput", &reader, members)
+        let parameters = try ItemParameters(request: "ScanInput", &reader, members)
         let checked = try parameters.checkRead()
         try parameters.checkLimit(isQuery: false)
         try parameters.checkExpressions(
             [.projectionExpression, .filterExpression],
             legacy: [.attributesToGet, .scanFilter, .conditionalOperator]
         )
-        try parameters.checkLegacyTogether()
+        try parameters.checkLegacyCombination()
         var request = ScanRequest(table: checked.table)
         request.scanFilter = try parameters.checkedFilter()
         try parameters.checkStartKey()
         request.segment = try parameters.scanSegment()
         try parameters.checkValues()
         try parameters.checkSelect(checked.select)
-        request.take(parameters, checked)
+        request.apply(parameters, checked: checked)
         return .scan(request)
     }
 }

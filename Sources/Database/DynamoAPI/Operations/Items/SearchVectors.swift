@@ -42,7 +42,7 @@ extension ServiceOperation {
         "exact search; conditions of equality",
         .read,
         .vectorBytes
-    ) { (reader) throws(ServiceError) in .searchVectors(try SearchParameters(&reader).checked()) }
+    ) { (reader) throws(ServiceError) in .searchVectors(try SearchParameters(&reader).validated()) }
 }
 
 /// The members of a SearchVectors request, typed but not yet validated.
@@ -73,16 +73,16 @@ private struct SearchParameters {
             case "TopK": self.topK = try reader.integer()
             case "SearchConditionExpression": self.condition = try reader.bytes()
             case "ProjectionExpression": self.projection = try reader.bytes()
-            case "ExpressionAttributeNames": self.bindings.names = try Bindings.names(&reader)
+            case "ExpressionAttributeNames": self.bindings.names = try BindingsReader.names(&reader)
             case "ExpressionAttributeValues":
-                let (values, error) = try Bindings.values(&reader)
+                let (values, error) = try BindingsReader.values(&reader)
                 (self.bindings.values, self.valuesError) = (values, error)
             case "ReturnConsumedCapacity": self.capacity = try reader.string()
             default:
                 try reader.skip()
                 continue
             }
-            guard seen.insert(name).inserted else { throw reader.duplicate() }
+            guard seen.insert(name).inserted else { throw reader.duplicateMemberError() }
         }
         try reader.finish()
     }
@@ -101,31 +101,31 @@ private struct SearchParameters {
         return floats
     }
 
-    func checked() throws(ServiceError) -> SearchVectorsRequest {
-        try Constraints.checkTableLength(self.table)
-        var constraints = Constraints()
+    func validated() throws(ServiceError) -> SearchVectorsRequest {
+        try ConstraintValidator.checkTableLength(self.table)
+        var constraints = ConstraintValidator()
         let capacity = constraints.choice(
             self.capacity,
-            of: Choices.consumedCapacity,
+            of: APIEnums.consumedCapacity,
             at: "returnConsumedCapacity"
         )
-        constraints.notNull(self.table != nil, at: "tableName")
-        constraints.name(self.table, at: "tableName")
-        constraints.notNull(self.index != nil, at: "indexName")
-        constraints.name(self.index, at: "indexName")
-        constraints.notNull(self.vector != nil, at: "searchVector")
+        constraints.checkNotNull(self.table != nil, at: "tableName")
+        constraints.checkName(self.table, at: "tableName")
+        constraints.checkNotNull(self.index != nil, at: "indexName")
+        constraints.checkName(self.index, at: "indexName")
+        constraints.checkNotNull(self.vector != nil, at: "searchVector")
         if let count = self.vector?.count {
             let lengths = 1...VectorIndex.dimensionsMax
-            constraints.length(
+            constraints.checkLength(
                 count,
                 of: count == 0 ? "[]" : "[…]",
                 in: lengths,
                 at: "searchVector"
             )
         }
-        constraints.notNull(self.topK != nil, at: "topK")
-        constraints.value(self.topK, in: 1...Int.max, at: "topK")
-        try constraints.check()
+        constraints.checkNotNull(self.topK != nil, at: "topK")
+        constraints.checkRange(self.topK, in: 1...Int.max, at: "topK")
+        try constraints.throwIfViolated()
         guard let table, let index, let vector, let topK else {
             preconditionFailure("the constraints require these members")
         }
@@ -168,7 +168,7 @@ extension OperationResponse {
         _ results: [(item: Item, score: Double)],
         requestBytes: Int?
     ) -> OperationResponse {
-        .written { writer in
+        .preencoded { writer in
             writer.objects("SearchResults", results) { writer, result in
                 writer.member("Item", result.item)
                 writer.member("Score", number: result.score.description)

@@ -9,18 +9,18 @@ extension ServiceOperation {
         .write,
         .writes
     ) { (reader) throws(ServiceError) in
-        let parameters = try ItemParameters(whole: "UpdateItemInput", &reader, members, .counted)
+        let parameters = try ItemParameters(request: "UpdateItemInput", &reader, members, .counted)
         let terms = try parameters.checkWrite(requiring: .key, stopsEarly: true)
         try parameters.checkExpressions(
             [.updateExpression, .conditionExpression],
             legacy: [.attributeUpdates, .expected, .conditionalOperator]
         )
         let key = try parameters.checkedKey()
-        try parameters.checkLegacyTogether()
+        try parameters.checkLegacyCombination()
         let action = ItemWrite.Action.update(key: key, parameters.update)
         var write = ItemWrite(table: parameters.table ?? "", action: action)
         write.attributeUpdates = try parameters.checkedUpdates()
-        write.terms = try parameters.completed(terms)
+        write.options = try parameters.addingCondition(terms)
         return .write(write)
     }
 }

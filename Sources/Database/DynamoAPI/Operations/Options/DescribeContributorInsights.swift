@@ -1,7 +1,7 @@
 import JSON
 public import Primitives
 
-/// Contributor Insights of a table or global index, as answers show them.
+/// The Contributor Insights status of a table or global index, as reported in responses.
 public struct InsightsDescription: Equatable, Sendable {
     public var table: String
     public var index: String?
@@ -30,13 +30,13 @@ extension ServiceOperation {
 
 extension OperationResponse {
     public static func insights(_ insights: InsightsDescription) -> OperationResponse {
-        .written { writer in
+        .preencoded { writer in
             writer.write(summary: insights)
             if !insights.rules.isEmpty {
                 writer.array("ContributorInsightsRuleList", insights.rules) { $0.string($1) }
             }
             if let time = insights.changedAt {
-                writer.member("LastUpdateDateTime", number: Timestamp.seconds(time))
+                writer.member("LastUpdateDateTime", number: TimestampFormat.seconds(time))
             }
         }
     }
@@ -50,7 +50,7 @@ extension JSONWriter {
             (insights.isEnabled ? "ENABL" : "DISABL") + (insights.isChanging ? "ING" : "ED")
         self.member("ContributorInsightsStatus", status)
         if let mode = insights.mode {
-            self.member("ContributorInsightsMode", Choices.insightsMode.name(of: mode))
+            self.member("ContributorInsightsMode", APIEnums.insightsMode.name(of: mode))
         }
     }
 }

@@ -14,7 +14,7 @@ extension OperationResponse {
         _ destinations: [KinesisDestination],
         table: String
     ) -> OperationResponse {
-        .written { writer in
+        .preencoded { writer in
             writer.member("TableName", table)
             writer.objects("KinesisDataStreamDestinations", destinations) { writer, destination in
                 writer.member("StreamArn", destination.stream)

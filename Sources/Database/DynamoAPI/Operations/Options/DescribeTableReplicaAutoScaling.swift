@@ -13,17 +13,17 @@ extension ServiceOperation {
 extension OperationResponse {
     public static func autoScaling(
         _ table: TableDescription,
-        _ notes: [AutoScalingNote]
+        _ summaries: [AutoScalingSummary]
     ) -> OperationResponse {
-        .written { writer in
+        .preencoded { writer in
             writer.beginObject("TableAutoScalingDescription")
             writer.member("TableName", table.table)
-            writer.member("TableStatus", Choices.tableStatus.name(of: table.status))
+            writer.member("TableStatus", APIEnums.tableStatus.name(of: table.status))
             writer.objects("Replicas", table.replicas) { writer, replica in
                 writer.write(
                     replica,
                     of: table,
-                    notes.filter { $0.settings.region == replica.region }
+                    summaries.filter { $0.settings.region == replica.region }
                 )
             }
             writer.endObject()
@@ -35,29 +35,29 @@ extension JSONWriter {
     fileprivate mutating func write(
         _ replica: ReplicaDescription,
         of table: TableDescription,
-        _ notes: [AutoScalingNote]
+        _ summaries: [AutoScalingSummary]
     ) {
         self.member("RegionName", replica.region)
         let indexes = table.globals.filter { $0.status == .active }.map(\.definition.name)
         self.objects("GlobalSecondaryIndexes", indexes) { writer, index in
             writer.member("IndexName", index)
-            writer.member("IndexStatus", Choices.indexStatus.name(of: .active))
-            writer.write(notes.filter { $0.index == index }, as: "Provisioned", of: table)
+            writer.member("IndexStatus", APIEnums.indexStatus.name(of: .active))
+            writer.write(summaries.filter { $0.index == index }, as: "Provisioned", of: table)
         }
-        self.write(notes.filter { $0.index == nil }, as: "ReplicaProvisioned", of: table)
-        self.member("ReplicaStatus", Choices.replicaStatus.name(of: replica.status))
+        self.write(summaries.filter { $0.index == nil }, as: "ReplicaProvisioned", of: table)
+        self.member("ReplicaStatus", APIEnums.replicaStatus.name(of: replica.status))
     }
 
     private mutating func write(
-        _ notes: [AutoScalingNote],
+        _ summaries: [AutoScalingSummary],
         as name: String,
         of table: TableDescription
     ) {
-        for (way, isOfWrites) in [("Read", false), ("Write", true)] {
-            let settings = notes.first { $0.settings.isOfWrites == isOfWrites }?.settings
-            self.name("\(name)\(way)CapacityAutoScalingSettings")
+        for (kind, isWrite) in [("Read", false), ("Write", true)] {
+            let settings = summaries.first { $0.settings.isWrite == isWrite }?.settings
+            self.name("\(name)\(kind)CapacityAutoScalingSettings")
             self.beginObject()
-            // A table that is switched to billing by request keeps its policies, and they rest.
+            // A table in on-demand mode keeps its policies, but they are inactive.
             if settings == nil || table.billingMode == .payPerRequest {
                 self.member("AutoScalingDisabled", true)
             }

@@ -11,7 +11,7 @@ extension ServiceOperation {
 
 extension OperationResponse {
     public static func timeToLive(_ timeToLive: TimeToLive?) -> OperationResponse {
-        .written { writer in
+        .preencoded { writer in
             writer.beginObject("TimeToLiveDescription")
             writer.member("TimeToLiveStatus", (timeToLive?.status ?? .disabled).name)
             if let timeToLive, timeToLive.status != .disabled {

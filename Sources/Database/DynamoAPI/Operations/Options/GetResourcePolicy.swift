@@ -6,14 +6,14 @@ extension ServiceOperation {
         "GetResourcePolicy",
         "tables and streams; enforced with `policies: enforced`",
         members: "ResourceArn! string(1..1283)"
-    ) { (tree) throws(ServiceError) in .table(.option(.getPolicy(try ResourceName(policyOf: tree))))
+    ) { (tree) throws(ServiceError) in .table(.option(.getPolicy(try DynamoResourceARN(policyOf: tree))))
     }
 }
 
 extension OperationResponse {
-    /// The policy's text, where it was asked for, and its revision; nil when there is none.
+    /// Returns a response with a policy's text and revision, omitting whichever is nil.
     public static func policy(text: String? = nil, revision: UInt64?) -> OperationResponse {
-        .written { writer in
+        .preencoded { writer in
             if let text { writer.member("Policy", text) }
             if let revision { writer.member("RevisionId", String(revision)) }
         }

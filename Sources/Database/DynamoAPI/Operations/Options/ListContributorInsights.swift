@@ -1,11 +1,11 @@
 import HTTP
 import JSON
 
-/// `ListContributorInsights`: a page of the tables and indexes that have them.
+/// A request for a page of the tables and indexes that have Contributor Insights.
 public struct ListInsightsRequest: Equatable, Sendable {
-    /// Nil for all tables.
+    /// The table to list, or nil for all tables.
     public var table: String?
-    /// The last of the page before: a table, or `table/index`.
+    /// The previous page's last entry, either a table name or `table/index`.
     public var after: String?
     /// 1…100.
     public var limit: Int
@@ -29,7 +29,7 @@ extension ServiceOperation {
 
 extension OperationResponse {
     public static func insights(_ page: [InsightsDescription], next: String?) -> OperationResponse {
-        .written { writer in
+        .preencoded { writer in
             writer.objects("ContributorInsightsSummaries", page) { $0.write(summary: $1) }
             if let next { writer.member("NextToken", next) }
         }

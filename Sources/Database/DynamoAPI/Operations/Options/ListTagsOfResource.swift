@@ -7,13 +7,13 @@ extension ServiceOperation {
         "tables only",
         members: "ResourceArn! string(1..1283), NextToken string"
     ) { (tree) throws(ServiceError) in
-        .table(.option(.listTags(try ResourceName(tree), after: tree.string("NextToken"))))
+        .table(.option(.listTags(try DynamoResourceARN(tree), after: tree.string("NextToken"))))
     }
 }
 
 extension OperationResponse {
     public static func tags(_ tags: [Tag], next: String?) -> OperationResponse {
-        .written { writer in
+        .preencoded { writer in
             writer.objects("Tags", tags) { writer, tag in
                 writer.member("Key", tag.key)
                 writer.member("Value", tag.value)

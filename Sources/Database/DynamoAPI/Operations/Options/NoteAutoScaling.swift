@@ -1,5 +1,5 @@
 /// How a table, or one of its global indexes, is scaled in one region.
-public struct AutoScalingNote: Equatable, Sendable {
+public struct AutoScalingSummary: Equatable, Sendable {
     public var index: String?
     public var settings: ScalingSettings
 
@@ -10,26 +10,27 @@ public struct AutoScalingNote: Equatable, Sendable {
 }
 
 extension ServiceOperation {
-    /// No operation of the service: by it Atoll's Application Auto Scaling tells what it scales.
+    /// The internal operation with which Application Auto Scaling reports its policies to the
+    /// nodes.
     ///
-    /// On AWS, DynamoDB asks that service; a node asks nobody outside its cluster.
+    /// On AWS, DynamoDB queries that service, but a node never calls outside its cluster.
     static let noteAutoScaling = ServiceOperation(
         "NoteAutoScaling",
         "",
         members: "TableName string, Notes! [AutoScalingNote](0..1024)",
-        isOfSupervisor: true
+        isSupervisorOnly: true
     ) { tree in
-        let notes = (tree.structures("Notes") ?? []).map { AutoScalingNote($0) }
-        return .table(.option(.noteAutoScaling(table: tree.table, notes)))
+        let summaries = (tree.structures("Notes") ?? []).map { AutoScalingSummary($0) }
+        return .table(.option(.setAutoScaling(table: tree.table, summaries)))
     }
 }
 
-extension AutoScalingNote {
+extension AutoScalingSummary {
     fileprivate init(_ tree: RequestTree) {
         let number = { (name: String) in tree.integer(name).map { UInt64($0) } }
         var settings = ScalingSettings(
             region: tree.string("RegionName") ?? "",
-            isOfWrites: tree.bool("IsOfWrites") ?? false,
+            isWrite: tree.bool("IsOfWrites") ?? false,
             policy: tree.string("PolicyName") ?? ""
         )
         settings.unitsMin = number("MinimumUnits") ?? 0

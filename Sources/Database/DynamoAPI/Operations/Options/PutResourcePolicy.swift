@@ -7,11 +7,11 @@ extension ServiceOperation {
             ConfirmRemoveSelfResourceAccess boolean
             """
     ) { (tree) throws(ServiceError) in
-        let resource = try ResourceName(policyOf: tree)
+        let resource = try DynamoResourceARN(policyOf: tree)
         let text = tree.string("Policy") ?? ""
         let policy = TableOptionOperation.putPolicy(
             resource,
-            text: try ResourcePolicyText.checked(text, isOfStream: resource.rest != nil),
+            text: try ResourcePolicyText.validated(text, isForStream: resource.subresource != nil),
             expected: tree.string("ExpectedRevisionId")
         )
         return .table(.option(policy))

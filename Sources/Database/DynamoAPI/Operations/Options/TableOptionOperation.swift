@@ -1,23 +1,23 @@
-/// Operations on what a table has beside its items: tags, its policy, its time to live.
+/// Operations on a table's auxiliary settings, such as tags, resource policy and TTL.
 public enum TableOptionOperation: Equatable, Sendable {
-    case tag(ResourceName, [Tag])
-    case untag(ResourceName, keys: [String])
-    case listTags(ResourceName, after: String?)
-    /// Only while the policy has the expected revision; `NO_POLICY` stands for none.
-    case putPolicy(ResourceName, text: String, expected: String?)
-    case getPolicy(ResourceName)
-    case deletePolicy(ResourceName, expected: String?)
+    case tag(DynamoResourceARN, [Tag])
+    case untag(DynamoResourceARN, keys: [String])
+    case listTags(DynamoResourceARN, after: String?)
+    /// Sets the policy if its current revision is the expected one; `NO_POLICY` means none.
+    case putPolicy(DynamoResourceARN, text: String, expected: String?)
+    case getPolicy(DynamoResourceARN)
+    case deletePolicy(DynamoResourceARN, expected: String?)
     case updateTimeToLive(table: String, attribute: [UInt8], isEnabled: Bool)
     case describeTimeToLive(table: String)
     case changeKinesis(KinesisChange, table: String, stream: String)
     case describeKinesis(table: String)
-    /// Without a mode they are switched off.
+    /// Enables Contributor Insights, or disables them if `mode` is nil.
     case updateInsights(table: String, index: String?, mode: InsightsMode?)
     case describeInsights(table: String, index: String?)
     case listInsights(ListInsightsRequest)
-    /// All that scales a table and its indexes, in every region.
-    case noteAutoScaling(table: String, [AutoScalingNote])
-    /// Of global tables only.
+    /// Records all scaling policies of a table and its indexes, in every region.
+    case setAutoScaling(table: String, [AutoScalingSummary])
+    /// Describes the auto scaling of a global table.
     case describeAutoScaling(table: String)
 
     public var isRead: Bool {
@@ -26,7 +26,7 @@ public enum TableOptionOperation: Equatable, Sendable {
             .describeInsights, .listInsights, .describeAutoScaling:
             true
         case .tag, .untag, .putPolicy, .deletePolicy, .updateTimeToLive, .changeKinesis,
-            .updateInsights, .noteAutoScaling:
+            .updateInsights, .setAutoScaling:
             false
         }
     }

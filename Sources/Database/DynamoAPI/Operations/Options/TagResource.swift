@@ -4,8 +4,8 @@ extension ServiceOperation {
         "tables only",
         members: "ResourceArn! string(1..1283), Tags! [Tag]"
     ) { (tree) throws(ServiceError) in
-        let resource = try ResourceName(tree)
-        let tags = try Tag.all(tree)
+        let resource = try DynamoResourceARN(tree)
+        let tags = try Tag.parseAll(tree)
         guard !tags.isEmpty else {
             throw .validation("Atleast one Tag needs to be provided as Input.")
         }

@@ -4,7 +4,7 @@ extension ServiceOperation {
         "tables only",
         members: "ResourceArn! string(1..1283), TagKeys! [string]"
     ) { (tree) throws(ServiceError) in
-        let resource = try ResourceName(tree)
+        let resource = try DynamoResourceARN(tree)
         var keys: [String] = []
         for key in tree.strings("TagKeys") ?? [] { keys.append(try Tag.checkedKey(key)) }
         guard !keys.isEmpty else {

@@ -6,10 +6,10 @@ extension ServiceOperation {
         "of a table or a global index, in one region",
         members: """
             TableName string, IndexName name, ContributorInsightsAction! ENABLE|DISABLE
-            ContributorInsightsMode \(Choices.insightsMode.alternatives)
+            ContributorInsightsMode \(APIEnums.insightsMode.alternatives)
             """
     ) { tree in
-        let mode = tree.choice("ContributorInsightsMode", of: Choices.insightsMode)
+        let mode = tree.choice("ContributorInsightsMode", of: APIEnums.insightsMode)
         let isEnabled = tree.string("ContributorInsightsAction") == "ENABLE"
         let change = TableOptionOperation.updateInsights(
             table: tree.table,
@@ -22,6 +22,6 @@ extension ServiceOperation {
 
 extension OperationResponse {
     public static func insightsChanged(_ insights: InsightsDescription) -> OperationResponse {
-        .written { $0.write(summary: insights) }
+        .preencoded { $0.write(summary: insights) }
     }
 }

@@ -1,8 +1,8 @@
 extension ServiceOperation {
-    /// The gateway hands it to the supervisor, whose Application Auto Scaling carries it out.
+    /// An operation that the gateway forwards to the supervisor's Application Auto Scaling.
     ///
-    /// That has a node check it first and describe the table: the service, too, answers with the
-    /// settings as they were.
+    /// The supervisor first has a node validate the request and describe the table, because
+    /// DynamoDB also responds with the previous settings.
     public static let updateTableReplicaAutoScaling = ServiceOperation(
         "UpdateTableReplicaAutoScaling",
         "through Application Auto Scaling; not at a node's own port",
@@ -11,6 +11,6 @@ extension ServiceOperation {
             GlobalSecondaryIndexUpdates [GlobalSecondaryIndexAutoScalingUpdate](1..)
             ReplicaUpdates [ReplicaAutoScalingUpdate](1..)
             """,
-        isOfSupervisor: true
+        isSupervisorOnly: true
     ) { tree in .table(.option(.describeAutoScaling(table: tree.table))) }
 }

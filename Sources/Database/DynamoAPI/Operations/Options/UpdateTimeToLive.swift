@@ -22,7 +22,7 @@ extension OperationResponse {
         attribute: [UInt8],
         isEnabled: Bool
     ) -> OperationResponse {
-        .written { writer in
+        .preencoded { writer in
             writer.beginObject("TimeToLiveSpecification")
             writer.member("Enabled", isEnabled)
             writer.member("AttributeName", attribute)

@@ -9,19 +9,19 @@ extension ServiceOperation {
         allowedBy: statementPermissions
     ) { (reader) throws(ServiceError) in
         var statements: StatementList?
-        var options = ReturnOptions(ofWrites: false)
+        var options = ReturnOptions(isWrite: false)
         try reader.beginObject(.valueStructure("BatchExecuteStatementInput"))
         while let name = try reader.nextMember() {
             if reader.json.isText(name, "Statements") {
-                guard statements == nil else { throw reader.duplicate() }
+                guard statements == nil else { throw reader.duplicateMemberError() }
                 statements = try StatementList(&reader, "BatchStatementRequest")
             } else {
                 try options.read(name, &reader)
             }
         }
         try reader.finish()
-        var constraints = Constraints()
-        constraints.notNull(statements != nil, at: "statements")
+        var constraints = ConstraintValidator()
+        constraints.checkNotNull(statements != nil, at: "statements")
         statements?.check(
             at: "statements",
             1...StatementBatch.statementsMax,
@@ -29,7 +29,7 @@ extension ServiceOperation {
             &constraints
         )
         let (consumed, _) = options.check(&constraints)
-        try constraints.check()
+        try constraints.throwIfViolated()
         var batch = StatementBatch(members: statements?.members ?? [])
         batch.returnConsumedCapacity = consumed
         return .statement(.batch(batch))
@@ -38,7 +38,7 @@ extension ServiceOperation {
 
 /// The statements of one request.
 struct StatementList {
-    /// Beyond this nobody looks at them.
+    /// The number of statements that are parsed; the rest are only counted.
     private static let keptMax = 101
 
     private let shape: String
@@ -67,13 +67,13 @@ struct StatementList {
         at path: String,
         _ range: ClosedRange<Int>,
         showsConsistency: Bool,
-        _ constraints: inout Constraints
+        _ constraints: inout ConstraintValidator
     ) {
-        constraints.length(
+        constraints.checkLength(
             self.count,
             of: "["
                 + self.statements.map {
-                    $0.shown(as: self.shape, showsConsistency: showsConsistency)
+                    $0.errorDescription(as: self.shape, showsConsistency: showsConsistency)
                 }
                 .joined(separator: ", ") + "]",
             in: range,

@@ -10,7 +10,7 @@ extension ServiceOperation {
         allowedBy: statementPermissions
     ) { (reader) throws(ServiceError) in
         var parameters = StatementParameters()
-        var options = ReturnOptions(ofWrites: false)
+        var options = ReturnOptions(isWrite: false)
         var limit: Int?
         var token: [UInt8]?
         try reader.beginObject(.valueStructure("ExecuteStatementInput"))
@@ -24,16 +24,16 @@ extension ServiceOperation {
             }
         }
         try reader.finish()
-        var constraints = Constraints()
+        var constraints = ConstraintValidator()
         parameters.check(at: "", &constraints)
-        constraints.value(limit, in: 1...Int.max, at: "limit")
-        if let token, !StatementPlace.tokenLength.contains(token.count) {
+        constraints.checkRange(limit, in: 1...Int.max, at: "limit")
+        if let token, !StatementPosition.tokenLength.contains(token.count) {
             let text = String(decoding: token, as: UTF8.self)
-            constraints.length(of: text, in: StatementPlace.tokenLength, at: "nextToken")
+            constraints.checkLength(of: text, in: StatementPosition.tokenLength, at: "nextToken")
         }
         let (consumed, _) = options.check(&constraints)
-        try constraints.check()
-        if limit == nil, token == nil, var point = parameters.point() {
+        try constraints.throwIfViolated()
+        if limit == nil, token == nil, var point = parameters.pointRead() {
             point.returnConsumedCapacity = consumed
             return .statement(.point(point))
         }
@@ -41,7 +41,7 @@ extension ServiceOperation {
         request.limit = limit
         request.returnConsumedCapacity = consumed
         if request.statement.isRead, let token {
-            request.start = try StatementPlace(token: token)
+            request.start = try StatementPosition(token: token)
         }
         return .statement(.one(request))
     }

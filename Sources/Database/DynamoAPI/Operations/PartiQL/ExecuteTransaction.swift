@@ -9,12 +9,12 @@ extension ServiceOperation {
         allowedBy: statementPermissions + ["ConditionCheckItem"]
     ) { (reader) throws(ServiceError) in
         var statements: StatementList?
-        var options = ReturnOptions(ofWrites: false)
+        var options = ReturnOptions(isWrite: false)
         var token: String?
         try reader.beginObject(.valueStructure("ExecuteTransactionInput"))
         while let name = try reader.nextMember() {
             if reader.json.isText(name, "TransactStatements") {
-                guard statements == nil else { throw reader.duplicate() }
+                guard statements == nil else { throw reader.duplicateMemberError() }
                 statements = try StatementList(&reader, "ParameterizedStatement")
             } else if reader.json.isText(name, "ClientRequestToken") {
                 token = try reader.string()
@@ -23,17 +23,17 @@ extension ServiceOperation {
             }
         }
         try reader.finish()
-        var constraints = Constraints()
-        constraints.notNull(statements != nil, at: "transactStatements")
+        var constraints = ConstraintValidator()
+        constraints.checkNotNull(statements != nil, at: "transactStatements")
         statements?.check(
             at: "transactStatements",
             1...StatementTransaction.statementsMax,
             showsConsistency: false,
             &constraints
         )
-        if let token { constraints.length(of: token, in: 1...36, at: "clientRequestToken") }
+        if let token { constraints.checkLength(of: token, in: 1...36, at: "clientRequestToken") }
         let (consumed, _) = options.check(&constraints)
-        try constraints.check()
+        try constraints.throwIfViolated()
         var transaction = StatementTransaction(members: statements?.members ?? [])
         transaction.token = token.map { Array($0.utf8) }
         transaction.returnConsumedCapacity = consumed

@@ -1,14 +1,14 @@
 public import DataModel
 public import PartiQL
 
-/// What policies must allow: one for each kind of statement.
+/// The IAM actions for each kind of statement.
 let statementPermissions = ["PartiQLSelect", "PartiQLInsert", "PartiQLUpdate", "PartiQLDelete"]
 
-/// What a client asks in PartiQL.
+/// A client's PartiQL request.
 ///
-/// Which requests a statement comes to depends on its table, so the node finds that out.
+/// The node translates it to item operations, because the translation depends on the table.
 public enum StatementOperation: Equatable, Sendable {
-    case point(PointStatement)
+    case point(PointReadStatement)
     case one(StatementRequest)
     case batch(StatementBatch)
     case transaction(StatementTransaction)
@@ -19,7 +19,7 @@ public enum StatementOperation: Equatable, Sendable {
         parameters: [AttributeValue],
         consistentRead: Bool
     ) throws(ServiceError) {
-        if var point = PointStatement(text, parameters: parameters) {
+        if var point = PointReadStatement(text, parameters: parameters) {
             point.consistentRead = consistentRead
             self = .point(point)
         } else {
@@ -49,17 +49,17 @@ public enum StatementOperation: Equatable, Sendable {
     }
 }
 
-/// An `ExecuteStatement` that is a GetItem, if its table has the key that it names.
-public struct PointStatement: Equatable, Sendable {
+/// An `ExecuteStatement` that is equivalent to GetItem if it names exactly the table's key.
+public struct PointReadStatement: Equatable, Sendable {
     public let read: PointRead
     let text: [UInt8]
     let parameters: [AttributeValue]
     var consistentRead = false
     var returnConsumedCapacity: ReturnConsumedCapacity = .none
-    /// The answer carries a ``VersionNote``.
-    var tellsVersions = false
+    /// Whether the response reports the item's version.
+    var reportsVersions = false
 
-    /// Nil for what has to be read in full.
+    /// Fails if the statement needs the full parser.
     init?(_ text: [UInt8], parameters: [AttributeValue]) {
         guard let read = PointRead(parsing: text, parameters: parameters) else { return nil }
         self.read = read
@@ -67,19 +67,19 @@ public struct PointStatement: Equatable, Sendable {
         self.parameters = parameters
     }
 
-    /// Nil where the table has another key.
-    public func get(_ schema: KeySchema) -> GetItemRequest? {
+    /// Returns the equivalent GetItem request, or nil if the table has a different key.
+    public func getItemRequest(for schema: KeySchema) -> GetItemRequest? {
         guard let key = self.read.key(schema) else { return nil }
         var get = GetItemRequest(table: self.read.table, key: key)
         get.consistentRead = self.consistentRead
         get.returnConsumedCapacity = self.returnConsumedCapacity
-        get.tellsVersions = self.tellsVersions
+        get.reportsVersions = self.reportsVersions
         get.isStatement = true
         return get
     }
 
-    /// The same as any other statement.
-    public func inFull() throws(ServiceError) -> StatementRequest {
+    /// Parses the statement as a general request.
+    public func fullyParsed() throws(ServiceError) -> StatementRequest {
         var request = try StatementRequest(self.text, parameters: self.parameters)
         request.consistentRead = self.consistentRead
         request.returnConsumedCapacity = self.returnConsumedCapacity
@@ -90,10 +90,10 @@ public struct PointStatement: Equatable, Sendable {
 /// `ExecuteStatement`.
 public struct StatementRequest: Equatable, Sendable {
     public var statement: Statement
-    /// Tells the statement and its parameters from others, for its pages.
+    /// A hash of the statement and its parameters, which ties page tokens to the request.
     public var fingerprint: UInt64 = 0
     public var limit: Int?
-    public var start: StatementPlace?
+    public var start: StatementPosition?
     public var consistentRead = false
     public var returnsItemOnConditionFailure = false
     public var returnConsumedCapacity: ReturnConsumedCapacity = .none
@@ -101,14 +101,14 @@ public struct StatementRequest: Equatable, Sendable {
     public var isRead: Bool { self.statement.isRead }
 
     init(_ text: [UInt8], parameters: [AttributeValue]) throws(ServiceError) {
-        self.statement = try Statement(asked: text, parameters)
+        self.statement = try Statement(clientText: text, parameters)
         if self.isRead {
-            self.fingerprint = StatementPlace.fingerprint(text, parameters)
+            self.fingerprint = StatementPosition.fingerprint(text, parameters)
         }
     }
 }
 
-/// `BatchExecuteStatement`: 1…25 statements, each for itself.
+/// A `BatchExecuteStatement` request of 1 to 25 independent statements.
 public struct StatementBatch: Equatable, Sendable {
     static let statementsMax = 25
 
@@ -133,13 +133,13 @@ public struct StatementTransaction: Equatable, Sendable {
     }
 }
 
-/// One statement among others; what is wrong with it is told where the others are known.
+/// One statement of a batch or transaction, or its error, which is reported later with the others.
 public struct StatementMember: Equatable, Sendable {
-    /// Nil when it is refused.
+    /// The parsed statement, or nil if it was rejected.
     public var statement: Statement?
-    public var refusal: ServiceError?
-    /// The refusal is that of a parameter, which the service words as it does everywhere.
-    public var isParameterRefused = false
+    public var rejection: ServiceError?
+    /// Whether the error concerns a parameter, for which DynamoDB uses its usual value messages.
+    public var isParameterRejected = false
     public var consistentRead = false
     public var returnsItemOnConditionFailure = false
 
@@ -150,19 +150,19 @@ public struct StatementMember: Equatable, Sendable {
         parameters: [AttributeValue],
         consistentRead: Bool
     ) throws(ServiceError) {
-        self.init(try Statement(asked: text, parameters))
+        self.init(try Statement(clientText: text, parameters))
         self.consistentRead = consistentRead
     }
 
-    init(refused refusal: ServiceError, isParameterRefused: Bool) {
-        self.refusal = refusal
-        self.isParameterRefused = isParameterRefused
+    init(rejected rejection: ServiceError, isParameterRejected: Bool) {
+        self.rejection = rejection
+        self.isParameterRejected = isParameterRejected
     }
 }
 
 extension Statement {
-    /// As a client sent it, and refused as it is told.
-    init(asked text: [UInt8], _ parameters: [AttributeValue]) throws(ServiceError) {
+    /// Parses a client's statement, converting failures to validation errors.
+    init(clientText text: [UInt8], _ parameters: [AttributeValue]) throws(ServiceError) {
         do throws(StatementError) {
             try self.init(parsing: text, parameters: parameters)
         } catch {
@@ -176,10 +176,10 @@ extension ServiceError {
 }
 
 extension ExpressionBindings {
-    /// What the placeholders of a statement's clauses stand for, which differ by their letters.
-    public init(of first: Clause?, _ others: Clause?...) {
+    /// Merges the placeholders of a statement's clauses, each of which uses its own prefix letter.
+    public init(of first: TranslatedClause?, _ others: TranslatedClause?...) {
         self.init()
-        self.isOfStatement = true
+        self.isFromStatement = true
         for case let clause? in [first] + others {
             let names = clause.namePlaceholders.map {
                 NameBinding(placeholder: $0.placeholder, name: $0.name)

@@ -3,18 +3,18 @@ import JSON
 import PartiQL
 import Primitives
 
-/// What a request says of one statement: its text, its parameters, and what else goes with it.
+/// The unvalidated text, parameters and options of one statement.
 struct StatementParameters {
     static let textLength = 1...8_192
 
     private var text: [UInt8]?
     private var parameters: [AttributeValue] = []
     private var parameterCount: Int?
-    private var problem: AttributeProblem?
+    private var problem: AttributeViolation?
     private var isConsistent: Bool?
     private var onConditionFailure: String?
 
-    /// Reads the member with this name; false when it is none of these.
+    /// Reads the named member, or returns false if it is not a statement member.
     mutating func read(
         _ name: JSONText,
         _ reader: inout RequestReader
@@ -36,7 +36,7 @@ struct StatementParameters {
     private mutating func readParameters(
         _ reader: inout RequestReader
     ) throws(ServiceError) {
-        guard self.parameterCount == nil else { throw reader.duplicate() }
+        guard self.parameterCount == nil else { throw reader.duplicateMemberError() }
         var count = 0
         var attributes = AttributeReader(.plain)
         try reader.beginArray(.list)
@@ -54,34 +54,34 @@ struct StatementParameters {
 
     var consistentRead: Bool { self.isConsistent ?? false }
 
-    /// Checks what the service's model says of the members; `path` leads to them.
-    func check(at path: String, _ constraints: inout Constraints) {
-        constraints.notNull(self.text != nil, at: path + "statement")
+    /// Validates the members at `path` against DynamoDB's model.
+    func check(at path: String, _ constraints: inout ConstraintValidator) {
+        constraints.checkNotNull(self.text != nil, at: path + "statement")
         if let text, !Self.textLength.contains(text.count) {
-            constraints.length(
+            constraints.checkLength(
                 of: String(decoding: text, as: UTF8.self),
                 in: Self.textLength,
                 at: path + "statement"
             )
         }
         if self.parameterCount == 0 {
-            constraints.violate("[]", at: path + "parameters", Constraints.lengthAtLeast + "1")
+            constraints.addViolation("[]", at: path + "parameters", ConstraintValidator.lengthAtLeast + "1")
         }
         _ = constraints.choice(
             self.onConditionFailure,
-            of: Choices.onConditionFailure,
+            of: APIEnums.onConditionFailure,
             at: path + "returnValuesOnConditionCheckFailure"
         )
     }
 
     var returnsItemOnConditionFailure: Bool {
-        Choices.onConditionFailure[self.onConditionFailure] ?? false
+        APIEnums.onConditionFailure[self.onConditionFailure] ?? false
     }
 
-    /// What is wrong with the parameters, whether a `?` stands for them or not.
+    /// The first error in the parameters, including those that no `?` refers to.
     private var parameterError: ServiceError? {
         guard let problem else { return nil }
-        // Of an empty number the service repeats nothing here, and members of sets as they are.
+        // Here DynamoDB does not echo an empty number, and it lists set members without quotes.
         if problem.text.hasSuffix(": ") { return .validation(String(problem.text.dropLast(2))) }
         guard problem.text.hasPrefix(AttributeReader.invalid + "Input collection [") else {
             return .validation(problem.text)
@@ -90,9 +90,9 @@ struct StatementParameters {
     }
 
     /// The statement, if it may be a GetItem.
-    func point() -> PointStatement? {
+    func pointRead() -> PointReadStatement? {
         guard let text, self.problem == nil, self.onConditionFailure == nil,
-            var point = PointStatement(text, parameters: self.parameters)
+            var point = PointReadStatement(text, parameters: self.parameters)
         else { return nil }
         point.consistentRead = self.consistentRead
         return point
@@ -106,16 +106,16 @@ struct StatementParameters {
         return request
     }
 
-    /// The statement as one of several, whose faults are its own.
+    /// Returns the statement as a batch or transaction member, capturing any error in it.
     func member() -> StatementMember {
         var member: StatementMember
         do throws(ServiceError) {
             if let error = self.parameterError { throw error }
-            member = StatementMember(try Statement(asked: self.text ?? [], self.parameters))
+            member = StatementMember(try Statement(clientText: self.text ?? [], self.parameters))
         } catch {
             member = StatementMember(
-                refused: error,
-                isParameterRefused: self.parameterError != nil
+                rejected: error,
+                isParameterRejected: self.parameterError != nil
             )
         }
         member.consistentRead = self.consistentRead
@@ -123,10 +123,10 @@ struct StatementParameters {
         return member
     }
 
-    /// How messages show one of a list.
+    /// Formats the statement as it appears in a list in an error message.
     ///
-    /// How the service writes values in it is not known. Batches tell also of consistent reads.
-    func shown(as shape: String, showsConsistency: Bool) -> String {
+    /// DynamoDB's format for the parameter values is unknown. Batches also show `consistentRead`.
+    func errorDescription(as shape: String, showsConsistency: Bool) -> String {
         var members = [
             ("statement", self.text.map { String(decoding: $0, as: UTF8.self) }),
             ("parameters", self.parameterCount.map { _ in "[...]" }),

@@ -8,17 +8,17 @@ extension ServiceOperation {
             """,
         of: .streams
     ) { (tree) throws(ServiceError) in
-        let stream = try ResourceName(stream: tree.string("StreamArn") ?? "")
+        let stream = try DynamoResourceARN(stream: tree.string("StreamArn") ?? "")
         var parent: ShardName?
         if let filter = tree.structure("ShardFilter") {
             guard filter.string("Type") != nil, let shard = filter.string("ShardId") else {
                 throw .invalid("ShardFilter needs a Type and a ShardId")
             }
-            parent = StreamText.shard(shard) ?? .last
+            parent = StreamIdentifiers.parseShard(shard) ?? .last
         }
-        // Behind a name that is none there is nothing, as on the service.
-        let after = tree.string("ExclusiveStartShardId").map { StreamText.shard($0) ?? .last }
-        let limit = try StreamText.limit(tree)
+        // As in DynamoDB, an invalid start shard yields an empty page.
+        let after = tree.string("ExclusiveStartShardId").map { StreamIdentifiers.parseShard($0) ?? .last }
+        let limit = try StreamIdentifiers.pageLimit(tree)
         return .stream(.describe(stream, after: after, parent: parent, limit: limit))
     }
 }

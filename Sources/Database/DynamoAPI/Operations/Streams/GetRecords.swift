@@ -5,8 +5,8 @@ extension ServiceOperation {
         members: "ShardIterator! string(1..2048), Limit integer(1..1000)",
         of: .streams
     ) { (tree) throws(ServiceError) in
-        let iterator = try StreamText.iterator(tree.string("ShardIterator") ?? "")
-        let limit = tree.integer("Limit") ?? StreamText.recordsMax
+        let iterator = try StreamIdentifiers.parseIterator(tree.string("ShardIterator") ?? "")
+        let limit = tree.integer("Limit") ?? StreamIdentifiers.recordsMax
         return .stream(.records(iterator, limit: limit))
     }
 }

@@ -6,20 +6,20 @@ extension ServiceOperation {
         "all types",
         members: """
             StreamArn! string(37..1024), ShardId! string(28..65)
-            ShardIteratorType! \(StreamText.iteratorTypes.joined(separator: "|"))
+            ShardIteratorType! \(StreamIdentifiers.iteratorTypes.joined(separator: "|"))
             SequenceNumber string(21..40), Timestamp anything
             """,
         of: .streams
     ) { (tree) throws(ServiceError) in
-        let stream = try ResourceName(stream: tree.string("StreamArn") ?? "")
-        let shard = StreamText.shard(tree.string("ShardId") ?? "")
+        let stream = try DynamoResourceARN(stream: tree.string("StreamArn") ?? "")
+        let shard = StreamIdentifiers.parseShard(tree.string("ShardId") ?? "")
         let type = tree.string("ShardIteratorType") ?? ""
         let number = tree.string("SequenceNumber")
         let start: ShardIteratorStart
         switch type {
         case "AT_SEQUENCE_NUMBER", "AFTER_SEQUENCE_NUMBER":
             guard let number else { throw .invalid("SequenceNumber cannot be null") }
-            guard let position = StreamText.sequence(number) else {
+            guard let position = StreamIdentifiers.parseSequence(number) else {
                 throw .validation("Invalid SequenceNumber for the shard")
             }
             start = type == "AT_SEQUENCE_NUMBER" ? .at(position) : .after(position)

@@ -2,10 +2,10 @@
 public struct ListStreamsRequest: Equatable, Sendable {
     public var table: String?
     /// The last stream of the page before.
-    public var after: ResourceName?
+    public var after: DynamoResourceARN?
     public var limit: Int
 
-    public init(table: String? = nil, after: ResourceName? = nil, limit: Int) {
+    public init(table: String? = nil, after: DynamoResourceARN? = nil, limit: Int) {
         self.table = table
         self.after = after
         self.limit = limit
@@ -20,10 +20,10 @@ extension ServiceOperation {
         of: .streams
     ) { (tree) throws(ServiceError) in
         let after = try tree.string("ExclusiveStartStreamArn").map { (arn) throws(ServiceError) in
-            try ResourceName(stream: arn)
+            try DynamoResourceARN(stream: arn)
         }
         let table = tree.string("TableName")
-        let limit = try StreamText.limit(tree)
+        let limit = try StreamIdentifiers.pageLimit(tree)
         return .table(.listStreams(ListStreamsRequest(table: table, after: after, limit: limit)))
     }
 }

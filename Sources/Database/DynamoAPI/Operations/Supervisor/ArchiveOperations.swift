@@ -2,8 +2,8 @@ import HTTP
 import JSON
 import Primitives
 
-/// A table as whoever has described it means it: another of its name is not meant.
-public struct KnownTable: Equatable, Sendable {
+/// Identifies one incarnation of a table, so that a recreated table with its name does not match.
+public struct TableNameAndID: Equatable, Sendable {
     public var name: String
     /// `TableId`.
     public var id: String
@@ -18,28 +18,29 @@ public struct KnownTable: Equatable, Sendable {
     init(_ tree: RequestTree) { self.init(name: tree.table, id: tree.string("TableId") ?? "") }
 }
 
-/// What the keeper of backups asks of a region's catalog; each may be repeated.
+/// An idempotent request from the backup service to a region's catalog.
 ///
-/// No operations of the service: there, too, backups are another system's work.
+/// These operations are internal to Atoll. On AWS, a separate system also handles backups.
 public enum ArchiveOperation: Equatable, Sendable {
-    /// Without an archive the table is archived no more.
-    case order(KnownTable, TableArchive?)
+    /// Sets a table's archive, or stops archiving if it is nil.
+    case setArchive(TableNameAndID, TableArchive?)
     case list
-    /// Makes a table that serves only once it is filled.
+    /// Creates a table that becomes active only after it is loaded.
     case beginLoad(CreateTableRequest, TableLoad)
-    /// It is filled, unless it was placed anew since its items were told this `placing`.
-    case endLoad(KnownTable, placing: UInt64?)
-    case abandonLoad(KnownTable)
+    /// Completes a load, unless the table's partitions were replaced after LoadItems returned
+    /// `placing`.
+    case endLoad(TableNameAndID, placing: UInt64?)
+    case abandonLoad(TableNameAndID)
 }
 
-/// A table that is archived, as `ListArchives` tells it.
+/// An entry in the response to `ListArchives`.
 public struct ArchivedTable: Equatable, Sendable {
-    public var table: KnownTable
+    public var table: TableNameAndID
     public var archive: TableArchive
-    /// Changes when its description may have.
+    /// A version that changes whenever the table's description may have changed.
     public var version: UInt64
 
-    public init(_ table: KnownTable, _ archive: TableArchive, version: UInt64) {
+    public init(_ table: TableNameAndID, _ archive: TableArchive, version: UInt64) {
         self.table = table
         self.archive = archive
         self.version = version
@@ -50,33 +51,33 @@ extension ServiceOperation {
     static let orderArchive = ServiceOperation(
         "OrderArchive",
         "",
-        members: KnownTable.members + ", Archive long(1..), IsContinuous boolean",
-        isOfSupervisor: true
+        members: TableNameAndID.members + ", Archive long(1..), IsContinuous boolean",
+        isSupervisorOnly: true
     ) { tree in
         let archive = tree.integer("Archive").map {
             TableArchive(id: UInt64($0), isContinuous: tree.bool("IsContinuous") ?? false)
         }
-        return .table(.archive(.order(KnownTable(tree), archive)))
+        return .table(.archive(.setArchive(TableNameAndID(tree), archive)))
     }
 
     static let listArchives = ServiceOperation(
         "ListArchives",
         "",
         members: "",
-        isOfSupervisor: true
+        isSupervisorOnly: true
     ) { _ in .table(.archive(.list)) }
 
     static let beginLoad = ServiceOperation(
         "BeginLoad",
         "",
         members: CreateTableRequest.members + "\nLoad! string(1..64), RestoreSummary",
-        isOfSupervisor: true
+        isSupervisorOnly: true
     ) { (tree) throws(ServiceError) in
         let restore = tree.structure("RestoreSummary").map { summary in
             RestoreSummary(
                 backup: summary.string("SourceBackupArn"),
                 table: summary.string("SourceTableArn"),
-                moment: summary.milliseconds("RestoreDateTime")
+                restoreTime: summary.time("RestoreDateTime")
             )
         }
         let load = TableLoad(job: tree.string("Load") ?? "", restore: restore)
@@ -86,11 +87,11 @@ extension ServiceOperation {
     static let endLoad = ServiceOperation(
         "EndLoad",
         "",
-        members: KnownTable.members + ", Placing long(0..), IsAbandoned boolean",
-        isOfSupervisor: true
+        members: TableNameAndID.members + ", Placing long(0..), IsAbandoned boolean",
+        isSupervisorOnly: true
     ) { tree in
         let placing = tree.integer("Placing").map { UInt64($0) }
-        let table = KnownTable(tree)
+        let table = TableNameAndID(tree)
         let isAbandoned = tree.bool("IsAbandoned") == true
         return .table(
             .archive(isAbandoned ? .abandonLoad(table) : .endLoad(table, placing: placing))
@@ -99,11 +100,11 @@ extension ServiceOperation {
 }
 
 extension OperationResponse {
-    /// `{}`.
-    public static let noted = OperationResponse.written { _ in }
+    /// An empty JSON object.
+    public static let acknowledged = OperationResponse.preencoded { _ in }
 
     public static func archives(_ tables: [ArchivedTable]) -> OperationResponse {
-        .written { writer in
+        .preencoded { writer in
             writer.objects("Archives", tables) { writer, archived in
                 writer.member("TableName", archived.table.name)
                 writer.member("TableId", archived.table.id)

@@ -2,19 +2,19 @@ public import DataModel
 import JSON
 import Primitives
 
-/// Items for a table that is being loaded, in the order of their keys.
+/// Items for a table that is being loaded, in key order.
 ///
-/// The leader of the first one's partition takes those at the front that are its own, and says how
-/// many they were.
+/// The leader of the first item's partition accepts the leading items that it owns and returns
+/// their count.
 public struct LoadItemsRequest: Equatable, Sendable {
-    public var table: KnownTable
-    /// At least one.
+    public var table: TableNameAndID
+    /// The items, of which there is at least one.
     public var items: [Item]
 
-    /// What one request should carry at most: a leader does nothing else while it takes it in.
+    /// The recommended maximum request size, because a leader is blocked while it ingests one.
     public static let bytesWanted = 128 << 10
 
-    public init(_ table: KnownTable, _ items: [Item]) {
+    public init(_ table: TableNameAndID, _ items: [Item]) {
         self.table = table
         self.items = items
     }
@@ -38,28 +38,31 @@ extension ServiceOperation {
         "LoadItems",
         "",
         .write,
-        members: KnownTable.members + ", Items! anything",
-        isOfSupervisor: true
+        members: TableNameAndID.members + ", Items! anything",
+        isSupervisorOnly: true
     ) { (tree) throws(ServiceError) in
         var text = tree.string("Items") ?? ""
-        let refusal = ServiceError.validation("Items must be packed items, in Base64")
+        let rejection = ServiceError.validation("Items must be packed items, in Base64")
         guard let packed = text.withUTF8({ try? Base64.decode(UnsafeRawBufferPointer($0)) }),
             (1...4 << 20).contains(packed.count)
-        else { throw refusal }
+        else { throw rejection }
         var reader = ByteReader(packed)
         var items: [Item] = []
         while !reader.isAtEnd {
-            guard let item = try? Item(validating: try reader.block()) else { throw refusal }
+            guard let item = try? Item(validating: try reader.block()) else { throw rejection }
             items.append(item)
         }
-        return .load(LoadItemsRequest(KnownTable(tree), items))
+        return .load(LoadItemsRequest(TableNameAndID(tree), items))
     }
 }
 
 extension OperationResponse {
-    /// `placing` names the table's partitions: were they lost before it serves, it gets others.
+    /// Returns the LoadItems response.
+    ///
+    /// `placing` identifies the table's partitions, which are replaced if they are lost before the
+    /// table is active.
     public static func loaded(_ count: Int, placing: UInt64) -> OperationResponse {
-        .written { writer in
+        .preencoded { writer in
             writer.member("Taken", UInt64(count))
             writer.member("Placing", placing)
         }

@@ -9,7 +9,7 @@ public struct CreateTableRequest: Equatable, Sendable {
     public var billingMode: BillingMode = .payPerRequest
     /// Zero for `payPerRequest`, at least 1 each for `provisioned`.
     public var throughput: ProvisionedThroughput = .none
-    /// Nil: no stream.
+    /// The stream's view type, or nil for no stream.
     public var stream: StreamView?
     public var tableClass: TableClass?
     public var settingsReplication: SettingsReplicationMode?
@@ -44,7 +44,7 @@ extension CreateTableRequest {
         KeySchema! [KeySchemaElement](1..2)
         AttributeDefinitions! [AttributeDefinition]
         TableName string
-        BillingMode \(Choices.billingMode.alternatives)
+        BillingMode \(APIEnums.billingMode.alternatives)
         ProvisionedThroughput
         GlobalSecondaryIndexes [GlobalSecondaryIndex]
         LocalSecondaryIndexes [LocalSecondaryIndex]
@@ -63,43 +63,43 @@ extension CreateTableRequest {
 
     init(_ tree: RequestTree) throws(ServiceError) {
         let settings = TableSettingsParameters(tree)
-        let attributes = NamedType.all(tree) ?? []
-        let keys = KeyElement.all(tree)
+        let attributes = KeyAttributeDefinition.parseAll(tree) ?? []
+        let keys = KeyElement.parseAll(tree)
         let indexes = IndexListParameters(tree)
         let mode = settings.billingMode ?? .provisioned
         let throughput = try settings.capacity.provisioned(mode)
-        try NamedType.checkDistinct(attributes)
+        try KeyAttributeDefinition.checkDistinct(attributes)
         self.init(table: tree.table, schema: try Self.schema(keys, attributes))
         self.billingMode = mode
         self.throughput = throughput
-        try KeyElement.check(keys, attributes)
-        for keys in indexes.keyLists { try KeyElement.check(keys, attributes) }
+        try KeyElement.checkDefined(keys, in: attributes)
+        for keys in indexes.keyLists { try KeyElement.checkDefined(keys, in: attributes) }
         let vectors = try VectorIndexRequest.definitions(in: tree, for: self.schema)
-        try Self.checkUsed(attributes, keys, indexes, vectors)
+        try Self.checkAllUsed(attributes, keys: keys, indexes: indexes, vectors: vectors)
         try indexes.add(to: &self, attributes, vectors: vectors)
-        try tree.refuse(["GlobalTableSourceArn"])
+        try tree.rejectUnsupported(["GlobalTableSourceArn"])
         self.stream = try settings.newStream()
         self.tableClass = try settings.tableClass()
         self.isDeletionProtected = settings.isDeletionProtected ?? false
         self.settingsReplication = tree.settingsReplication
-        self.tags = try Tag.all(tree)
-        try settings.capacity.checkMode(mode)
-        try settings.capacity.checkBounds(of: "table", canClear: false)
-        try settings.capacity.checkWarm(of: "table", mode, throughput)
+        self.tags = try Tag.parseAll(tree)
+        try settings.capacity.checkBillingMode(mode)
+        try settings.capacity.checkOnDemandLimits(of: "table", canClear: false)
+        try settings.capacity.checkWarmThroughput(of: "table", mode, throughput)
         self.onDemand = settings.capacity.onDemand
         self.warm = settings.capacity.warm
         self.encryption = try settings.checkedEncryption()
         self.policy = try tree.string("ResourcePolicy").map { (text) throws(ServiceError) in
-            try ResourcePolicyText.checked(text)
+            try ResourcePolicyText.validated(text)
         }
     }
 
-    /// Every definition is of an attribute of some key.
-    private static func checkUsed(
-        _ definitions: [NamedType],
-        _ keys: [KeyElement],
-        _ indexes: IndexListParameters,
-        _ vectors: [IndexDefinition]
+    /// Rejects attribute definitions that no key uses.
+    private static func checkAllUsed(
+        _ definitions: [KeyAttributeDefinition],
+        keys: [KeyElement],
+        indexes: IndexListParameters,
+        vectors: [IndexDefinition]
     ) throws(ServiceError) {
         guard !indexes.isAbsent || !vectors.isEmpty else {
             guard keys.count == definitions.count else {
@@ -127,13 +127,13 @@ extension CreateTableRequest {
 
     private static func schema(
         _ keys: [KeyElement],
-        _ definitions: [NamedType]
+        _ definitions: [KeyAttributeDefinition]
     ) throws(ServiceError) -> KeySchema {
         guard keys.count <= definitions.count else {
             throw .validation("Invalid KeySchema: Some index key attribute have no definition")
         }
         let attributes = try KeyElement.indexKeys(keys, definitions)
-        try KeyElement.checkSecond(keys)
+        try KeyElement.checkSecondIsSortKey(keys)
         return KeySchema(partitionKey: attributes.partition[0], sortKey: attributes.sort.first)
     }
 }

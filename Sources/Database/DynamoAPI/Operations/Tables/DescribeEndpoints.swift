@@ -10,8 +10,8 @@ extension ServiceOperation {
         let shape = SharedShapes.structure("DescribeEndpointsRequest", "")
         _ = try RequestTree(&reader, shape, namesTable: false)
         let address = reader.endpoint?.address ?? ""
-        return .answered(
-            .written { writer in
+        return .immediate(
+            .preencoded { writer in
                 writer.objects("Endpoints", [address]) { writer, address in
                     writer.member("Address", address)
                     writer.member("CachePeriodInMinutes", 1_440)

@@ -1,7 +1,7 @@
 import HTTP
 import JSON
 
-/// What an account may have, in capacity units a second.
+/// The account's throughput quotas, in capacity units per second.
 public struct AccountLimits: Equatable, Sendable {
     public var accountReadUnits = 80_000
     public var accountWriteUnits = 80_000
@@ -18,8 +18,8 @@ extension ServiceOperation {
         members: ""
     ) { _ in
         let limits = AccountLimits()
-        return .answered(
-            .written { writer in
+        return .immediate(
+            .preencoded { writer in
                 writer.member("AccountMaxReadCapacityUnits", limits.accountReadUnits)
                 writer.member("AccountMaxWriteCapacityUnits", limits.accountWriteUnits)
                 writer.member("TableMaxReadCapacityUnits", limits.tableReadUnits)

@@ -29,9 +29,9 @@ extension ServiceOperation {
 }
 
 extension OperationResponse {
-    /// `last` is set when names may be left.
+    /// Returns a page of table names; `last` is set if more may follow.
     public static func tableNames(_ names: [String], last: String?) -> OperationResponse {
-        .written { writer in
+        .preencoded { writer in
             writer.array("TableNames", names) { $0.string($1) }
             if let last { writer.member("LastEvaluatedTableName", last) }
         }

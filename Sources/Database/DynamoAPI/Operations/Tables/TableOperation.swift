@@ -1,4 +1,4 @@
-/// What is asked of a region's catalog, whose leader decides it.
+/// A control-plane operation that the leader of a region's catalog executes.
 public enum TableOperation: Equatable, Sendable {
     case create(CreateTableRequest)
     case describe(String)
@@ -10,7 +10,7 @@ public enum TableOperation: Equatable, Sendable {
     case listStreams(ListStreamsRequest)
     case archive(ArchiveOperation)
 
-    /// Nothing changes by it.
+    /// Whether the operation is read-only.
     public var isRead: Bool {
         switch self {
         case .describe, .list, .listStreams: true

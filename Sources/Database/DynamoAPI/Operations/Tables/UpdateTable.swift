@@ -9,7 +9,7 @@ public struct UpdateTableRequest: Equatable, Sendable {
     public var stream: StreamUpdate?
     public var tableClass: TableClass?
     public var isDeletionProtected: Bool?
-    /// Excludes every other change.
+    /// A disassociation change, which cannot be combined with any other.
     public var disassociation: DisassociationUpdate?
     public var replicas: [ReplicaUpdate] = []
     /// `MultiRegionConsistency`; nil where it is not named.
@@ -19,7 +19,7 @@ public struct UpdateTableRequest: Equatable, Sendable {
     /// The settings of the replicas that are created or updated.
     public var replicaSettings: [ReplicaSettings] = []
     public var indexUpdates: [IndexUpdate] = []
-    /// A bound of -1 is taken away; one that is not named stays.
+    /// The on-demand limits; -1 removes a limit, and an omitted one is unchanged.
     public var onDemand: OnDemandThroughput?
     public var warm: WarmThroughput?
     public var encryption: Encryption?
@@ -28,15 +28,16 @@ public struct UpdateTableRequest: Equatable, Sendable {
 
     public var isStrong: Bool { self.consistency == .strong }
 
-    /// Whether only deletion protection changes: at once, and whatever else is under way.
-    public var isOfProtectionAlone: Bool {
+    /// Whether only deletion protection changes, which applies immediately even during another
+    /// update.
+    public var changesOnlyProtection: Bool {
         var other = UpdateTableRequest(table: self.table)
         other.isDeletionProtected = self.isDeletionProtected
         return self.isDeletionProtected != nil && self == other
     }
 
     /// Whether indexes are made or deleted, and nothing else is changed.
-    public var isOfIndexesAlone: Bool {
+    public var changesOnlyIndexes: Bool {
         var other = UpdateTableRequest(table: self.table)
         other.indexUpdates = self.indexUpdates.filter { update in
             if case .update = update { false } else { true }
@@ -45,10 +46,10 @@ public struct UpdateTableRequest: Equatable, Sendable {
     }
 }
 
-/// Whether the regions of a global table agree on a write before it is answered.
+/// A global table's consistency mode: eventual (MREC) or strong (MRSC).
 public enum MultiRegionConsistency: Equatable, Sendable { case eventual, strong }
 
-/// What `UpdateTable` does to a table's stream.
+/// A change to a table's stream.
 public enum StreamUpdate: Equatable, Sendable {
     case enable(StreamView)
     case disable
@@ -61,7 +62,7 @@ extension ServiceOperation {
         members: """
             TableName string
             AttributeDefinitions [AttributeDefinition]
-            BillingMode \(Choices.billingMode.alternatives)
+            BillingMode \(APIEnums.billingMode.alternatives)
             ProvisionedThroughput
             GlobalSecondaryIndexUpdates [GlobalSecondaryIndexUpdate]
             StreamSpecification
@@ -91,41 +92,43 @@ extension UpdateTableRequest {
         let settings = TableSettingsParameters(tree)
         let indexes = IndexUpdateParameters(tree)
         let parts = UpdateTableParts(tree, settings, indexes)
-        guard parts.changesSomething else { throw UpdateTableParts.nothing(tree) }
+        guard parts.changesSomething else { throw UpdateTableParts.noChangeError(tree) }
         if tree.has("GlobalTableWitnessUpdates"), !parts.changesReplicasAlone {
             throw .validation(
                 "Requests that modify replicas or witnesses must not also modify other fields"
             )
         }
-        try parts.checkTogether()
+        try parts.checkCompatible()
 
         self.init(table: tree.table)
         self.billingMode = settings.billingMode
-        self.throughput = try settings.capacity.throughput?.checked()
-        try self.checkMode()
+        self.throughput = try settings.capacity.throughput?.validated()
+        try self.checkBillingMode()
         self.settingsReplication = tree.settingsReplication
         self.stream = try settings.streamUpdate()
         self.tableClass = try settings.tableClass()
         self.isDeletionProtected = settings.isDeletionProtected
         let replicas = tree.structures("ReplicaUpdates") ?? []
-        self.replicas = try ReplicaUpdate.all(replicas)
+        self.replicas = try ReplicaUpdate.parseAll(replicas)
         try self.readRegions(tree)
-        self.replicaSettings = try ReplicaSettings.all(replicas)
-        try settings.capacity.checkBounds(of: "table", canClear: true)
+        self.replicaSettings = try ReplicaSettings.parseAll(replicas)
+        try settings.capacity.checkOnDemandLimits(of: "table", canClear: true)
         self.onDemand = settings.capacity.onDemand
         self.warm = settings.capacity.warm
         self.encryption = try settings.checkedEncryption()
-        let attributes = NamedType.all(tree)
-        try NamedType.checkDistinct(attributes ?? [])
+        let attributes = KeyAttributeDefinition.parseAll(tree)
+        try KeyAttributeDefinition.checkDistinct(attributes ?? [])
         self.indexUpdates = try indexes.updates(attributes)
     }
 
-    /// Source: findings 257 to 260 of ack-api-quirks, run against the service in October 2026.
+    /// Reads and validates the consistency mode, witness and replica actions.
+    ///
+    /// The source is findings 257 to 260 of ack-api-quirks, run against DynamoDB in October 2026.
     private mutating func readRegions(_ tree: RequestTree) throws(ServiceError) {
         self.consistency = tree.string("MultiRegionConsistency").map {
             $0 == "STRONG" ? .strong : .eventual
         }
-        self.witness = try ReplicaUpdate.all(tree.structures("GlobalTableWitnessUpdates") ?? [])
+        self.witness = try ReplicaUpdate.parseAll(tree.structures("GlobalTableWitnessUpdates") ?? [])
             .first
         let created = self.replicas.count { $0 == .create(region: $0.region) }
         let deleted = self.replicas.count { $0 == .delete(region: $0.region) }
@@ -151,14 +154,14 @@ extension UpdateTableRequest {
             )
         }
         guard created + (addsWitness ? 1 : 0) == 2 else {
-            throw .notStrong("Unsupported replica count")
+            throw .unsupportedWithMRSC("Unsupported replica count")
         }
         guard self.witness?.region != self.replicas[0].region else {
             throw .validation("Cannot target multiple regions with the same action")
         }
     }
 
-    private func checkMode() throws(ServiceError) {
+    private func checkBillingMode() throws(ServiceError) {
         switch self.billingMode {
         case .payPerRequest where self.throughput != nil:
             throw .invalid(

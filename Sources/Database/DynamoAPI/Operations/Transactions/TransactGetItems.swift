@@ -1,12 +1,12 @@
 public import DataModel
 import JSON
 
-/// `TransactGetItems`: 1…100 items of any tables, all as of one moment.
+/// A `TransactGetItems` request, which atomically reads 1 to 100 items from any tables.
 public struct TransactGetItemsRequest: Equatable, Sendable {
     public var gets: [TransactGet]
     public var returnConsumedCapacity: ReturnConsumedCapacity = .none
-    /// The answer carries a ``VersionNote`` for each item.
-    public var tellsVersions = false
+    /// Whether the response reports each item's version.
+    public var reportsVersions = false
 
     public init(gets: [TransactGet]) { self.gets = gets }
 }
@@ -16,7 +16,7 @@ public struct TransactGet: Equatable, Sendable {
     public var table: String
     public var key: Item
     public var projection: [UInt8]?
-    /// Names only.
+    /// The expression attribute names; reads by key have no values.
     public var bindings = ExpressionBindings()
 
     public init(table: String, key: Item) {
@@ -25,23 +25,23 @@ public struct TransactGet: Equatable, Sendable {
     }
 }
 
-/// The answer to `TransactGetItems`.
+/// The response to `TransactGetItems`.
 public struct TransactGetItemsResponse: Equatable, Sendable {
-    /// In the order of the request; nil where nothing was found, or nothing of it was asked for.
+    /// The items in request order, with nil for a missing item or an empty projection.
     public var items: [Item?]
-    /// One entry for each table; empty when the request did not ask.
+    /// The consumed capacity per table, or empty if it was not requested.
     public var consumed: [ConsumedCapacity]
-    /// One for each item, when the request asked.
-    public var notes: [VersionNote]
+    /// The version of each item, if requested.
+    public var versions: [ItemVersionInfo]
 
     public init(
         items: [Item?],
         consumed: [ConsumedCapacity] = [],
-        notes: [VersionNote] = []
+        versions: [ItemVersionInfo] = []
     ) {
         self.items = items
         self.consumed = consumed
-        self.notes = notes
+        self.versions = versions
     }
 }
 
@@ -56,17 +56,17 @@ extension ServiceOperation {
         let parameters = try TransactionParameters(&reader, "TransactGetItemsInput", [.get])
         let (consumed, _) = try parameters.check()
         var request = TransactGetItemsRequest(gets: [])
-        for action in parameters.actions { request.gets.append(try action.get()) }
+        for action in parameters.actions { request.gets.append(try action.validatedGet()) }
         request.returnConsumedCapacity = consumed
         return .transactGetItems(request)
     }
 }
 
 extension JSONWriter {
-    mutating func write(_ answer: TransactGetItemsResponse) {
-        self.objects("Responses", answer.items) { writer, item in
+    mutating func write(_ response: TransactGetItemsResponse) {
+        self.objects("Responses", response.items) { writer, item in
             if let item { writer.member("Item", item) }
         }
-        self.write(answer.consumed)
+        self.write(response.consumed)
     }
 }

@@ -10,8 +10,8 @@ public struct TransactWriteItemsRequest: Equatable, Sendable {
     public var returnConsumedCapacity: ReturnConsumedCapacity = .none
     /// `ReturnItemCollectionMetrics` is `SIZE`.
     public var returnsCollectionSizes = false
-    /// The answer carries a ``VersionNote`` for each action.
-    public var tellsVersions = false
+    /// Whether the response reports the item versions of each action.
+    public var reportsVersions = false
 
     public init(actions: [ItemWrite], token: [UInt8]? = nil) {
         self.actions = actions
@@ -19,23 +19,23 @@ public struct TransactWriteItemsRequest: Equatable, Sendable {
     }
 }
 
-/// The answer to `TransactWriteItems`.
+/// The response to `TransactWriteItems`.
 public struct TransactWriteItemsResponse: Equatable, Sendable {
-    /// One entry for each table, in the order of the request; empty when it did not ask.
+    /// The consumed capacity per table in request order, or empty if it was not requested.
     public var consumed: [ConsumedCapacity]
-    /// Of the tables with local indexes, when the request asked.
+    /// The item collection sizes of tables with local indexes, if requested.
     public var collections: [TableCollections]
-    /// One for each action, when the request asked.
-    public var notes: [VersionNote]
+    /// The item versions of each action, if requested.
+    public var versions: [ItemVersionInfo]
 
     public init(
         consumed: [ConsumedCapacity] = [],
         collections: [TableCollections] = [],
-        notes: [VersionNote] = []
+        versions: [ItemVersionInfo] = []
     ) {
         self.consumed = consumed
         self.collections = collections
-        self.notes = notes
+        self.versions = versions
     }
 }
 
@@ -52,7 +52,7 @@ extension ServiceOperation {
 }
 
 extension TransactWriteItemsRequest {
-    /// Refuses actions that are too large together.
+    /// Rejects a transaction whose total size exceeds the limit.
     public static func checkSize(_ bytes: Int) throws(ServiceError) {
         guard bytes > self.bytesMax else { return }
         throw .validation("Transaction payload size cannot exceed 4MB. Payload Size: \(bytes)")
@@ -64,23 +64,23 @@ extension TransactWriteItemsRequest {
             "TransactWriteItemsInput",
             [.put, .update, .delete, .conditionCheck]
         )
-        let (consumed, tellsSizes) = try parameters.check()
+        let (consumed, returnsSizes) = try parameters.check()
         self.init(actions: [], token: parameters.token.map { Array($0.utf8) })
         var total = 0
         for action in parameters.actions {
-            let (write, bytes) = try action.write()
+            let (write, bytes) = try action.validatedWrite()
             self.actions.append(write)
             total += bytes
         }
         try Self.checkSize(total)
         self.returnConsumedCapacity = consumed
-        self.returnsCollectionSizes = tellsSizes
+        self.returnsCollectionSizes = returnsSizes
     }
 }
 
 extension JSONWriter {
-    mutating func write(_ answer: TransactWriteItemsResponse) {
-        self.write(answer.consumed)
-        self.write(answer.collections)
+    mutating func write(_ response: TransactWriteItemsResponse) {
+        self.write(response.consumed)
+        self.write(response.collections)
     }
 }

@@ -13,16 +13,16 @@ extension ServiceOperation {
         guard tree.has("FunctionName") else {
             throw .invalidTrigger("FunctionName is required: an address or a name")
         }
-        let source = try ResourceName(source: arn)
+        let source = try DynamoResourceARN(source: arn)
         let start = try Trigger.Start(tree)
-        let changes = try TriggerParameters.changes(tree) + [.tag(try Tag.ofMapping(tree))]
+        let changes = try TriggerParameters.changes(tree) + [.tag(try Tag.parseLambdaTags(tree))]
         return .table(.trigger(.create(source, start, changes)))
     }
 }
 
-extension ResourceName {
+extension DynamoResourceARN {
     fileprivate init(source arn: String) throws(ServiceError) {
-        guard let source = try? ResourceName(stream: arn) else {
+        guard let source = try? DynamoResourceARN(stream: arn) else {
             throw .invalidTrigger(
                 "Unrecognized event source: \(arn) is not a table's stream (LatestStreamArn of "
                     + "DescribeTable names it)"

@@ -9,6 +9,6 @@ extension ServiceOperation {
 
 extension OperationResponse {
     public static func trigger(_ description: TriggerDescription) -> OperationResponse {
-        .written { $0.write(description) }
+        .preencoded { $0.write(description) }
     }
 }

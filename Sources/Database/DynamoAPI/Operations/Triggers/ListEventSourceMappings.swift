@@ -12,7 +12,7 @@ extension ServiceOperation {
         of: .lambda
     ) { (tree) throws(ServiceError) in
         let function = try tree.string("FunctionName").map { (text) throws(ServiceError) in
-            try FunctionName.checked(text)
+            try FunctionName.validated(text)
         }
         let marker = tree.string("Marker") ?? ""
         guard marker.isEmpty || ResourceID(text: marker) != nil else {
@@ -29,12 +29,12 @@ extension ServiceOperation {
 }
 
 extension OperationResponse {
-    /// `next` is the last one of the page, when more follow.
+    /// Returns a page of triggers; `next` is the page's last ID if more follow.
     public static func triggers(
         _ triggers: [TriggerDescription],
         next: ResourceID?
     ) -> OperationResponse {
-        .written { writer in
+        .preencoded { writer in
             writer.objects("EventSourceMappings", triggers) { $0.write($1) }
             if let next { writer.member("NextMarker", next.text) }
         }

@@ -17,7 +17,7 @@ extension ServiceOperation {
         members: "Resource! string(1..10000), Tags! anything",
         of: .lambda
     ) { (tree) throws(ServiceError) in
-        let change = TriggerChange.tag(try Tag.ofMapping(tree))
+        let change = TriggerChange.tag(try Tag.parseLambdaTags(tree))
         return .table(.trigger(.changeTags(arn: tree.string("Resource") ?? "", change)))
     }
 
@@ -33,8 +33,8 @@ extension ServiceOperation {
 }
 
 extension Tag {
-    /// Reads `Tags` in Lambda's form, which is a map from keys to values.
-    static func ofMapping(_ tree: RequestTree) throws(ServiceError) -> [Tag] {
+    /// Reads `ScalableTargetTags` in Lambda's form, which is a map from keys to values.
+    static func parseLambdaTags(_ tree: RequestTree) throws(ServiceError) -> [Tag] {
         guard tree.has("Tags") else { return [] }
         guard let members = tree.json("Tags")?.members else {
             throw .invalidTrigger("Tags must be a map from keys to values")
@@ -43,7 +43,7 @@ extension Tag {
         var tags: [Tag] = []
         for member in members {
             guard (try? self.checkedKey(member.name)) != nil, let value = member.value.string,
-                self.isText(value, upTo: 256)
+                self.isValidText(value, upTo: 256)
             else {
                 throw .invalidTrigger(
                     "The tag \(member.name.prefix(128)) is not valid: a key has 1 to 128 and a "
@@ -67,6 +67,6 @@ extension OperationResponse {
     /// The response of Lambda's ListTags.
     public static func mappingTags(_ tags: [Tag]) -> OperationResponse {
         let map = JSONValue.object(tags.map { .init($0.key, .string($0.value)) })
-        return .written(JSONValue.object([.init("Tags", map)]).serialized())
+        return .preencoded(JSONValue.object([.init("Tags", map)]).serialized())
     }
 }

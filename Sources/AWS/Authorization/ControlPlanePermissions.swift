@@ -1,0 +1,138 @@
+import DynamoAPI
+import JSON
+import Primitives
+
+/// Derives the permissions of a control-plane call, following the Service Authorization Reference.
+struct ControlPlanePermissions {
+    let operation: ServiceOperation
+    let body: JSONValue
+    let region: String
+
+    /// The actions that DynamoDB uses on the caller's behalf to populate a restored table or a
+    /// replica.
+    private static let backfillActions = [
+        "BatchWriteItem", "DeleteItem", "GetItem", "PutItem", "Query", "Scan", "UpdateItem",
+    ]
+
+    func all() throws(ServiceError) -> [RequiredPermission] {
+        let own = RequiredPermission(self.operation.actions[0], try self.resource())
+        func permissions(_ actions: [String], _ resource: Resource) -> [RequiredPermission] {
+            actions.map { RequiredPermission("dynamodb:" + $0, resource) }
+        }
+        switch self.operation {
+        case .createTable:
+            let hasTags = self.body["Tags"]?.array?.isEmpty == false
+            let hasPolicy = self.body["ResourcePolicy"]?.string != nil
+            let more = (hasTags ? ["TagResource"] : []) + (hasPolicy ? ["PutResourcePolicy"] : [])
+            return [own] + permissions(more, own.resource)
+        case .restoreTableFromBackup, .restoreTableToPointInTime:
+            return [own] + permissions(Self.backfillActions, try self.table(self.body["TargetTableName"]))
+        case .updateTable:
+            var all = [own]
+            let kinds = [
+                ("Create", ["CreateTable", "CreateTableReplica"] + Self.backfillActions),
+                ("Update", ["UpdateTable"]), ("Delete", ["DeleteTable", "DeleteTableReplica"]),
+                ("Disassociate", ["DisassociateTableReplica"]),
+            ]
+            for update in self.body["ReplicaUpdates"]?.array ?? [] {
+                for (kind, actions) in kinds {
+                    guard let region = update[kind]?["RegionName"]?.string else { continue }
+                    all += permissions(actions, try self.table(self.body["TableName"], in: region))
+                }
+            }
+            return all
+        // On AWS, the function's role must be able to read the stream. Atoll has no such role, so
+        // the caller that chooses the destination needs that permission.
+        case .createEventSourceMapping:
+            let hasTags = self.body["Tags"]?.members?.isEmpty == false
+            return [own] + (hasTags ? [RequiredPermission("lambda:TagResource", own.resource)] : [])
+                + permissions(["GetRecords"], try self.tableOrStream(self.body["EventSourceArn"]))
+        case .updateEventSourceMapping:
+            let diverts = self.body["FunctionName"] != nil || self.body["DestinationConfig"] != nil
+            return [own] + permissions(diverts ? ["GetRecords"] : [], .account)
+        default: return [own]
+        }
+    }
+
+    /// Returns the resource named by the member that execution uses, ignoring all other members.
+    private func resource() throws(ServiceError) -> Resource {
+        if self.operation.api == .lambda { return .account }
+        switch self.operation {
+        case .listTables, .listStreams, .listBackups, .listGlobalTables, .listExports, .listImports,
+            .listBulkOperations, .listContributorInsights, .describeLimits, .describeEndpoints:
+            return .account
+        case .createGlobalTable, .updateGlobalTable, .describeGlobalTable,
+            .describeGlobalTableSettings, .updateGlobalTableSettings:
+            let name = self.body["GlobalTableName"]?.string ?? ""
+            return .named("arn:aws:dynamodb::\(OwnAccount.id):global-table/\(name)")
+        case .tagResource, .untagResource, .listTagsOfResource, .putResourcePolicy,
+            .getResourcePolicy, .deleteResourcePolicy:
+            return try self.tableOrStream(self.body["ResourceArn"])
+        case .describeStream, .getShardIterator:
+            return try self.tableOrStream(self.body["StreamArn"])
+        case .describeBackup, .deleteBackup: return try self.subresource("backup", "BackupArn")
+        case .restoreTableFromBackup:
+            return try self.subresource("backup", "BackupArn", in: self.region(of: "BackupArn"))
+        case .describeExport: return try self.subresource("export", "ExportArn")
+        case .describeImport: return try self.subresource("import", "ImportArn")
+        case .describeBulkOperation, .cancelBulkOperation:
+            return .named(self.body["BulkOperationArn"]?.string ?? "")
+        case .exportTableToPointInTime: return try self.table(self.body["TableArn"])
+        case .importTable: return try self.table(self.body["TableCreationParameters"]?["TableName"])
+        case .restoreTableToPointInTime:
+            let member = self.body["SourceTableArn"]?.string == nil ? "Name" : "Arn"
+            return try self.table(
+                self.body["SourceTable" + member],
+                in: self.region(of: "SourceTableArn")
+            )
+        case .describeContributorInsights, .updateContributorInsights:
+            let index = self.body["IndexName"]?.string
+            return try self.table(self.body["TableName"], index.map { .index($0) } ?? .base)
+        default: return try self.table(self.body["TableName"])
+        }
+    }
+
+    private func table(
+        _ named: JSONValue?,
+        _ part: Resource.Part = .base,
+        in region: String? = nil
+    ) throws(ServiceError) -> Resource {
+        let text = named?.string ?? ""
+        // Other parsers split by character or at colons first. Accept only names on which all
+        // agree.
+        let start = text.utf8.prefix { $0 != UInt8(ascii: "/") }
+        let isPlain = start.count == text.utf8.count || start.count { $0 == UInt8(ascii: ":") } == 5
+        let name = RequestedTable.name(text)
+        guard isPlain, text.utf8.allSatisfy({ $0 < 0x80 }), !name.isEmpty, !name.contains("/")
+        else {
+            throw ServiceError(.validation, "The request names no table, nor the ARN of one")
+        }
+        return .table(name, in: region ?? self.region, part)
+    }
+
+    private func tableOrStream(_ arn: JSONValue?) throws(ServiceError) -> Resource {
+        let path = (arn?.string ?? "").split(separator: "/", omittingEmptySubsequences: false)
+        guard path.count > 2 else { return try self.table(arn) }
+        return try self.table(arn, .stream(label: path.dropFirst(3).joined(separator: "/")))
+    }
+
+    /// Returns a backup, export or import, identified by its table and its last ARN segment.
+    private func subresource(
+        _ kind: String,
+        _ member: String,
+        in region: String? = nil
+    ) throws(ServiceError) -> Resource {
+        let path = (self.body[member]?.string ?? "").split(separator: "/")
+        let rest = "\(kind)/\(path.last ?? "")"
+        return try self.table(self.body[member], .other(rest), in: region)
+    }
+
+    /// Returns the region in an ARN, because a restore's source may be in another region.
+    private func region(of member: String) -> String? {
+        let parts = self.body[member]?.string?.split(
+            separator: ":",
+            omittingEmptySubsequences: false
+        )
+        return parts.flatMap { $0.count >= 6 ? String($0[3]) : nil }
+    }
+}

@@ -1,0 +1,154 @@
+import DataModel
+import DynamoAPI
+import Expressions
+import PartiQL
+
+/// A request's access to the items of one table, as seen by IAM conditions.
+///
+/// Keys and attributes are computed only when a policy refers to them. This is a class because
+/// copying the fields would cost as much as evaluating the policies.
+final class ItemAccess {
+    /// How the request selects its items.
+    enum Scope {
+        /// Keys, or whole items.
+        case items([Item])
+        case query(text: [UInt8]?, legacy: [LegacyCondition])
+        case scan
+        case statement(Statement)
+    }
+
+    let scope: Scope
+    @exclusivity(unchecked) private(set) var index: String?
+    var expressions: [(kind: ExpressionKind, text: [UInt8])] = []
+    var bindings: ExpressionBindings
+    /// The attribute names in legacy, non-expression parameters.
+    var names: [[UInt8]] = []
+    /// The effective `Select` of a read, or nil for a write; `returnValues` is nil for a read.
+    @exclusivity(unchecked) var select: Select?
+    var returnValues: ReturnValues?
+    @exclusivity(unchecked) var capacity: ReturnConsumedCapacity
+    /// The name of the enclosing transaction operation, if any.
+    var enclosing: String?
+
+    private init(
+        scope: Scope,
+        index: String? = nil,
+        bindings: ExpressionBindings = ExpressionBindings(),
+        names: [[UInt8]] = [],
+        capacity: ReturnConsumedCapacity = .none
+    ) {
+        self.scope = scope
+        self.index = index
+        self.bindings = bindings
+        self.names = names
+        self.capacity = capacity
+    }
+
+    func returningCapacity(_ capacity: ReturnConsumedCapacity) -> ItemAccess {
+        self.capacity = capacity
+        return self
+    }
+
+    private func add(_ kind: ExpressionKind, _ text: [UInt8]?) {
+        if let text { self.expressions.append((kind, text)) }
+    }
+
+    private func add(_ conditions: LegacyConditions?) {
+        if let conditions { self.names += conditions.conditions.map(\.attribute) }
+    }
+
+    /// Without `Select` a read has the one that its other parameters imply.
+    private func recordRead(_ projection: [UInt8]?, _ legacy: [[UInt8]]?, _ select: Select?) {
+        self.add(.projection, projection)
+        if let legacy { self.names += legacy }
+        let defaultSelect: Select = self.index == nil ? .allAttributes : .allProjectedAttributes
+        self.select = select ?? (projection == nil && legacy == nil ? defaultSelect : .specificAttributes)
+    }
+
+    /// Records the returned values; returning the item on a failed condition counts as `ALL_OLD`.
+    private func recordWrite(returning values: ReturnValues, andOnFailure: Bool) {
+        self.returnValues = andOnFailure && values != .allNew ? .allOld : values
+    }
+}
+
+extension ItemAccess {
+    convenience init(
+        reading keys: [Item],
+        _ projection: [UInt8]?,
+        _ attributesToGet: [[UInt8]]?,
+        _ bindings: ExpressionBindings
+    ) {
+        self.init(scope: .items(keys), bindings: bindings)
+        self.recordRead(projection, attributesToGet, nil)
+    }
+
+    convenience init(_ write: ItemWrite) {
+        let terms = write.options
+        switch write.action {
+        case .put(let item), .delete(let item), .check(let item): self.init(scope: .items([item]))
+        case .update(let key, let text):
+            self.init(scope: .items([key]), names: write.attributeUpdates.map(\.attribute))
+            self.add(.update, text)
+        }
+        self.bindings = terms.bindings
+        self.capacity = terms.returnConsumedCapacity
+        self.add(.condition, terms.condition)
+        self.add(terms.expected)
+        self.recordWrite(returning: terms.returnValues, andOnFailure: terms.returnsItemOnConditionFailure)
+    }
+
+    convenience init(_ writes: [BatchWrite]) {
+        let items = writes.map { write in
+            switch write {
+            case .put(let item), .delete(let item): item
+            }
+        }
+        self.init(scope: .items(items))
+    }
+
+    convenience init(_ query: QueryRequest) {
+        self.init(
+            scope: .query(text: query.keyCondition, legacy: query.keyConditions),
+            index: query.index,
+            bindings: query.bindings,
+            names: query.keyConditions.map(\.attribute),
+            capacity: query.returnConsumedCapacity
+        )
+        self.add(.keyCondition, query.keyCondition)
+        self.add(.filter, query.filter)
+        self.add(query.queryFilter)
+        self.recordRead(query.projection, query.attributesToGet, query.select)
+    }
+
+    convenience init(_ scan: ScanRequest) {
+        self.init(
+            scope: .scan,
+            index: scan.index,
+            bindings: scan.bindings,
+            capacity: scan.returnConsumedCapacity
+        )
+        self.add(.filter, scan.filter)
+        self.add(scan.scanFilter)
+        self.recordRead(scan.projection, scan.attributesToGet, scan.select)
+    }
+
+    convenience init(_ statement: Statement, returnsItemOnFailure: Bool) {
+        self.init(scope: .statement(statement))
+        switch statement {
+        case .select(let selection):
+            self.index = selection.source.index
+            self.recordRead(nil, selection.list == nil ? nil : selection.attributes, nil)
+        case .insert, .exists: self.recordWrite(returning: .none, andOnFailure: returnsItemOnFailure)
+        case .update(let change), .delete(let change):
+            let values: ReturnValues =
+                switch change.returning {
+                case nil: .none
+                case .allOld: .allOld
+                case .allNew: .allNew
+                case .modifiedOld: .updatedOld
+                case .modifiedNew: .updatedNew
+                }
+            self.recordWrite(returning: values, andOnFailure: returnsItemOnFailure)
+        }
+    }
+}

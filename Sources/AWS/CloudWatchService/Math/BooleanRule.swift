@@ -1,0 +1,49 @@
+/// Conditions joined by AND, OR and NOT: the rules of composite alarms, and searches.
+indirect enum BooleanRule<Term: Equatable & Sendable>: Equatable, Sendable {
+    typealias Reader = (inout MetricMathLexer) throws(MathError) -> Term
+
+    case term(Term)
+    case not(BooleanRule)
+    case all([BooleanRule])
+    case any([BooleanRule])
+
+    /// Reads up to the end or a closing parenthesis; with `impliesAnd`, AND may be left out.
+    init(_ tokens: inout MetricMathLexer, impliesAnd: Bool, term: Reader) throws(MathError) {
+        func factor(_ tokens: inout MetricMathLexer) throws(MathError) -> BooleanRule {
+            if tokens.consume("NOT") { return .not(try tokens.nested(factor)) }
+            guard tokens.consume("(") else { return .term(try term(&tokens)) }
+            let inner = try tokens.nested { (tokens) throws(MathError) in
+                try BooleanRule(&tokens, impliesAnd: impliesAnd, term: term)
+            }
+            try tokens.expect(")")
+            return inner
+        }
+        let ends: [MetricMathLexer.Token?] = [nil, .sign(")"), .word("OR")]
+        var alternatives: [BooleanRule] = []
+        repeat {
+            var factors = [try factor(&tokens)]
+            while tokens.consume("AND") || impliesAnd && !ends.contains(tokens.first) {
+                factors.append(try factor(&tokens))
+            }
+            alternatives.append(.all(factors))
+        } while tokens.consume("OR")
+        self = .any(alternatives)
+    }
+
+    func evaluate(_ test: (Term) -> Bool) -> Bool {
+        switch self {
+        case .term(let term): test(term)
+        case .not(let inner): !inner.evaluate(test)
+        case .all(let inner): inner.allSatisfy { $0.evaluate(test) }
+        case .any(let inner): inner.contains { $0.evaluate(test) }
+        }
+    }
+
+    var terms: [Term] {
+        switch self {
+        case .term(let term): [term]
+        case .not(let inner): inner.terms
+        case .all(let inner), .any(let inner): inner.flatMap(\.terms)
+        }
+    }
+}

@@ -1,0 +1,195 @@
+public import Primitives
+
+/// Resolves a global name to a region, based on health checks, routing controls and a policy.
+///
+/// The host checks every region at the configured interval and reports the results. Like Route 53,
+/// it fails open: if no region is healthy, all count as healthy, because a wrong response is no
+/// worse than none.
+public struct FailoverRouter: Sendable {
+    struct Member: Sendable {
+        var region: RoutedRegion
+        var health: RegionHealth
+        var isOn = true
+        var hasEmptyRecord = false
+        /// The regions that the name server returns to clients in this region.
+        var advertised: [String] = []
+        /// The region to which the proxy last sent a request from this region.
+        var sentTo: String?
+
+        var name: String { self.region.name }
+    }
+
+    public static let eventsMax = 256
+
+    public private(set) var settings: RoutingSettings
+    /// The regions, ordered by rank.
+    private(set) var members: [Member] = []
+    /// The most recent events, oldest first.
+    public private(set) var events: [RouteEvent] = []
+    /// The proxy's DNS cache.
+    private(set) var resolver = CachingResolver()
+    private var random: SplitMix64
+
+    public init(_ settings: RoutingSettings, regions: [RoutedRegion], seed: UInt64, now: Instant) {
+        self.settings = settings
+        self.random = SplitMix64(seed: seed)
+        self.reconfigure(settings, regions: regions, now: now)
+        self.events = []
+    }
+
+    public var regions: [RoutedRegion] { self.members.map(\.region) }
+
+    // MARK: Updates
+
+    /// Applies new settings and regions, keeping the state of the regions that remain.
+    public mutating func reconfigure(_ settings: RoutingSettings, regions: [RoutedRegion], now: Instant)
+    {
+        precondition(!regions.isEmpty, "a router needs a region")
+        self.settings = settings
+        self.members = regions.map { region in
+            var member =
+                self.member(region.name) ?? Member(region: region, health: RegionHealth(since: now))
+            member.region = region
+            return member
+        }
+        self.resolver.cache.removeAll { cached in
+            cached.region.map { name in !regions.contains { $0.name == name } } ?? false
+        }
+        self.updateAdvertised(now: now)
+    }
+
+    /// Records a health check.
+    ///
+    /// A checker resolves the region's name each time, so every check fails while that record is
+    /// empty.
+    public mutating func recordCheck(_ region: String, passed: Bool, now: Instant) {
+        let threshold = self.settings.threshold
+        self.updateMember(region, now: now) {
+            let passed = passed && !$0.hasEmptyRecord
+            return $0.health.recordCheck(passed: passed, threshold: threshold, now: now)
+        }
+    }
+
+    public mutating func set(_ region: String, isOn: Bool, now: Instant) {
+        self.updateMember(region, now: now) { member in
+            defer { member.isOn = isOn }
+            return member.isOn == isOn ? [] : [isOn ? .switchedOn : .switchedOff]
+        }
+    }
+
+    public mutating func set(_ region: String, hasEmptyRecord isEmpty: Bool, now: Instant) {
+        self.updateMember(region, now: now) { member in
+            defer { member.hasEmptyRecord = isEmpty }
+            return member.hasEmptyRecord == isEmpty
+                ? [] : [isEmpty ? .recordEmptied : .recordRestored]
+        }
+    }
+
+    /// Updates a region and logs the resulting events, ignoring regions that have been removed.
+    private mutating func updateMember(
+        _ region: String,
+        now: Instant,
+        _ body: (inout Member) -> [RouteEvent.Kind]
+    ) {
+        guard let index = self.members.firstIndex(where: { $0.name == region }) else { return }
+        let kinds = body(&self.members[index])
+        for kind in kinds { self.logEvent(RouteEvent(at: now, kind, region)) }
+        if !kinds.isEmpty { self.updateAdvertised(now: now) }
+    }
+
+    // MARK: Queries
+
+    /// Resolves a name for a client in `origin`, or returns nil for an empty response.
+    ///
+    /// The global name is an alias of the chosen region's name, so it is empty if that record is.
+    public mutating func resolve(_ name: RouteName, from origin: String) -> String? {
+        let member: Member? =
+            switch name {
+            case .global: self.pickByWeight(among: self.candidates(from: origin))
+            case .regional(let region): self.member(region)
+            }
+        return member?.hasEmptyRecord == false ? member?.name : nil
+    }
+
+    /// Returns the region to which the proxy sends a request, according to its DNS cache.
+    ///
+    /// If the record is empty, an established connection keeps its region and a new one gets nil.
+    public mutating func route(from origin: String, connectedTo: String?, now: Instant) -> String? {
+        var resolver = self.resolver
+        let resolved = resolver.resolve(.global, from: origin, using: &self, now: now)
+        self.resolver = resolver
+        guard let region = resolved else { return connectedTo }
+        guard let index = self.members.firstIndex(where: { $0.name == origin }) else {
+            return region
+        }
+        // Clients alternate between weighted regions constantly, so do not log that.
+        if let former = self.members[index].sentTo, former != region,
+            !self.members[index].advertised.contains(former)
+        {
+            self.logEvent(RouteEvent(at: now, .redirected, region, origin: origin))
+        }
+        self.members[index].sentTo = region
+        return region
+    }
+
+    private func member(_ name: String) -> Member? { self.members.first { $0.name == name } }
+
+    // MARK: Policies
+
+    /// The regions that the policy may choose for a client: one, unless they are weighted.
+    private func candidates(from origin: String) -> [Member] {
+        let fit = self.members.preferring(\.isOn).preferring(\.health.isHealthy)
+        let (order, trips) = (self.settings.order, self.member(origin)?.region.roundTrips ?? [:])
+        switch self.settings.policy {
+        case .latency: return fit.lowestCost { $0.name == origin ? 0 : (trips[$0.name] ?? 0) + 1 }
+        case .failover: return fit.lowestCost { order.firstIndex(of: $0.name) ?? order.count }
+        case .weighted: return fit.preferring { self.settings.weight(of: $0.name) > 0 }
+        }
+    }
+
+    private mutating func pickByWeight(among choices: [Member]) -> Member? {
+        guard choices.count > 1 else { return choices.first }
+        // If all weights are 0, the regions are equally likely.
+        let weights = choices.map { UInt64(max(1, self.settings.weight(of: $0.name))) }
+        var lot = self.random.below(weights.reduce(0, +))
+        for (choice, weight) in zip(choices, weights) {
+            if lot < weight { return choice }
+            lot -= weight
+        }
+        preconditionFailure("a lot is below the sum of the weights")
+    }
+
+    // MARK: Events
+
+    private mutating func updateAdvertised(now: Instant) {
+        let dependsOnOrigin = self.settings.policy == .latency
+        for index in self.members.indices {
+            let origin = self.members[index].name
+            let advertised = self.candidates(from: origin).filter { !$0.hasEmptyRecord }.map(\.name)
+            guard advertised != self.members[index].advertised else { continue }
+            self.members[index].advertised = advertised
+            guard dependsOnOrigin || index == 0 else { continue }
+            let regions = advertised.joined(separator: ", ")
+            self.logEvent(
+                RouteEvent(at: now, .responseChanged, regions, origin: dependsOnOrigin ? origin : nil)
+            )
+        }
+    }
+
+    private mutating func logEvent(_ event: RouteEvent) {
+        if self.events.count == Self.eventsMax { self.events.removeFirst() }
+        self.events.append(event)
+    }
+}
+
+extension [FailoverRouter.Member] {
+    /// Returns the members that satisfy a predicate, or all members if none does.
+    fileprivate func preferring(_ holds: (Element) -> Bool) -> Self {
+        self.contains(where: holds) ? self.filter(holds) : self
+    }
+
+    /// Returns the first member with the lowest cost.
+    fileprivate func lowestCost<Cost: Comparable>(_ cost: (Element) -> Cost) -> Self {
+        self.min { cost($0) < cost($1) }.map { [$0] } ?? []
+    }
+}

@@ -1,0 +1,190 @@
+import DataModel
+public import DynamoAPI
+import JSON
+
+/// Reads the JSON that `ResponseEncoder` writes for operations on items.
+public struct UpstreamResponseReader {
+    /// Parses a response; an unreadable one becomes an internal error, because the outcome is
+    /// unknown.
+    public static func outcome(of operation: Operation, status: Int, body: [UInt8])
+        -> Result<OperationResponse, ServiceError>
+    {
+        guard status == 200 else { return .failure(self.error(status: status, body: body)) }
+        let response = body.withUnsafeBufferPointer { bytes in
+            var reader = UpstreamResponseReader(json: JSONReader(bytes))
+            return try? reader.response(to: operation)
+        }
+        return response.map { .success($0) } ?? .failure(.internalServer)
+    }
+
+    public static func error(status: Int, body: [UInt8]) -> ServiceError {
+        let json = (try? JSONValue(parsing: body)) ?? .null
+        let type = json.errorName ?? ""
+        let kind = ServiceError.Kind.allCases.first { $0.typeName.hasSuffix("#" + type) }
+        let message = json.errorMessage ?? ""
+        let item = { (json: JSONValue) in
+            json["Item"].flatMap { try? ItemJSON.read($0.serialized()) }
+        }
+        let fallback: ServiceError.Kind = status < 500 ? .validation : .internalServer
+        var error = ServiceError(kind ?? fallback, message, item: item(json))
+        error.reasons = (json["CancellationReasons"]?.array ?? []).map { reason in
+            let code = reason["Code"]?.string.flatMap { CancellationReason.Code(rawValue: $0) }
+            return CancellationReason(code ?? .none, reason["Message"]?.string, item: item(reason))
+        }
+        return error
+    }
+
+    private var json: JSONReader
+    /// The members that hold no items, or only keys.
+    private var metadata = JSONValue.object([])
+
+    private mutating func response(to operation: Operation) throws -> OperationResponse {
+        var (item, items, slots): (Item?, [Item]?, [Item?]) = (nil, nil, [])
+        var batch = BatchGetItemResponse(results: [])
+        var writes: [BatchWriteTable] = []
+        try self.members { reader, name in
+            switch (name, operation) {
+            case ("Item", _), ("Attributes", _), ("LastEvaluatedKey", _): item = try reader.item()
+            case ("Items", _): items = try reader.list { try $0.item() }
+            case ("Responses", .transactGetItems):
+                slots = try reader.list { try $0.member("Item") { try $0.item() } }
+            case ("Responses", _):
+                try reader.members {
+                    batch.results.append(
+                        BatchGetResult(table: $1, items: try $0.list { try $0.item() })
+                    )
+                }
+            case ("UnprocessedKeys", .batchGetItem(let request)):
+                try reader.members { reader, name in
+                    var table = request.tables.first { $0.table == name }
+                    table?.keys = try reader.member("Keys") { try $0.list { try $0.item() } } ?? []
+                    batch.unprocessed += table.map { [$0] } ?? []
+                }
+            case ("UnprocessedItems", _):
+                try reader.members {
+                    writes.append(
+                        BatchWriteTable(table: $1, writes: try $0.list { try $0.readBatchWrite() })
+                    )
+                }
+            default:
+                let value = try JSONValue(reading: &reader.json)
+                reader.metadata[name] = value
+            }
+        }
+        try self.json.finish()
+        let reported = self.metadata["ConsumedCapacity"]
+        let consumed = (reported?.array ?? reported.map { [$0] } ?? []).map(Self.capacity)
+        let metrics = self.metadata["ItemCollectionMetrics"]
+        let collections = { () throws in
+            try (metrics?.members ?? []).map {
+                TableCollections(
+                    table: $0.name,
+                    sizes: try ($0.value.array ?? []).map(Self.collection)
+                )
+            }
+        }
+        switch operation {
+        case .getItem: return .getItem(GetItemResponse(item: item, consumed: consumed.first))
+        case .write:
+            let size = try metrics.map(Self.collection)
+            return .itemChanged(.init(attributes: item, consumed: consumed.first, collection: size))
+        case .batchGetItem:
+            batch.consumed = consumed
+            return .batchGetItem(batch)
+        case .batchWriteItem:
+            let sizes = try collections()
+            return .batchWriteItem(
+                .init(unprocessed: writes, consumed: consumed, collections: sizes)
+            )
+        case .transactGetItems: return .transactGetItems(.init(items: slots, consumed: consumed))
+        case .transactWriteItems:
+            return .transactWriteItems(.init(consumed: consumed, collections: try collections()))
+        case .query, .scan: return .page(self.page(items, item, consumed.first))
+        case .statement, .table, .stream, .load, .immediate, .searchVectors:
+            preconditionFailure("a host passes these on as they came")
+        }
+    }
+
+    private func page(_ items: [Item]?, _ last: Item?, _ consumed: ConsumedCapacity?)
+        -> PageResponse
+    {
+        PageResponse(
+            items: items,
+            count: max(0, self.metadata["Count"]?.int ?? 0),
+            scannedCount: max(0, self.metadata["ScannedCount"]?.int ?? 0),
+            lastEvaluatedKey: last,
+            consumed: consumed
+        )
+    }
+
+    private mutating func readBatchWrite() throws -> BatchWrite {
+        var write: BatchWrite?
+        try self.members { reader, name in
+            if name == "PutRequest" {
+                write = try reader.member("Item") { .put(try $0.item()) }
+            } else {
+                write = try reader.member("Key") { .delete(key: try $0.item()) }
+            }
+        }
+        guard let write else { throw ServiceError.internalServer }
+        return write
+    }
+
+    private static func capacity(_ json: JSONValue) -> ConsumedCapacity {
+        func halfUnits(_ json: JSONValue) -> Int {
+            let units = json["CapacityUnits"]?.numberText.flatMap { Double($0) } ?? 0
+            return Int(exactly: (max(0, units) * 2).rounded()) ?? 0
+        }
+        func shares(_ name: String) -> [IndexCapacity] {
+            (json[name]?.members ?? []).map {
+                IndexCapacity(index: $0.name, halfUnits: halfUnits($0.value))
+            }
+        }
+        var consumed = ConsumedCapacity(
+            table: json["TableName"]?.string ?? "",
+            halfUnits: halfUnits(json)
+        )
+        if json["ReadCapacityUnits"] != nil { consumed.kind = .read }
+        if json["WriteCapacityUnits"] != nil { consumed.kind = .write }
+        consumed.reportsTableShare = json["Table"] != nil
+        consumed.tableHalfUnits = json["Table"].map(halfUnits)
+        consumed.locals = shares("LocalSecondaryIndexes")
+        consumed.globals = shares("GlobalSecondaryIndexes")
+        return consumed
+    }
+
+    private static func collection(_ json: JSONValue) throws -> ItemCollectionSize {
+        let lower = json["SizeEstimateRangeGB"]?.array?.first?.numberText.flatMap { Double($0) }
+        return ItemCollectionSize(
+            key: try ItemJSON.read((json["ItemCollectionKey"] ?? .null).serialized()),
+            bytes: UInt64(UInt32(exactly: lower ?? 0) ?? 0) << 30
+        )
+    }
+
+    // MARK: JSON
+
+    private mutating func item() throws -> Item { try ItemJSON.read(&self.json) }
+
+    private mutating func members(_ read: (inout Self, String) throws -> Void) throws {
+        try self.json.beginObject()
+        while let name = try self.json.nextName() { try read(&self, self.json.string(of: name)) }
+    }
+
+    /// Reads one member of an object and skips the others.
+    private mutating func member<Value>(_ wanted: String, _ read: (inout Self) throws -> Value)
+        throws -> Value?
+    {
+        var value: Value?
+        try self.members { reader, name in
+            if name == wanted { value = try read(&reader) } else { try reader.json.skip() }
+        }
+        return value
+    }
+
+    private mutating func list<Value>(_ read: (inout Self) throws -> Value) throws -> [Value] {
+        var values: [Value] = []
+        try self.json.beginArray()
+        while try self.json.nextElement() { values.append(try read(&self)) }
+        return values
+    }
+}

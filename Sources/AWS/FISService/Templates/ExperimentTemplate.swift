@@ -1,0 +1,154 @@
+public import AWSProtocols
+public import JSON
+import Primitives
+
+/// A validated FIS experiment template.
+public struct ExperimentTemplate: Sendable {
+    /// The template's members as returned to clients, without tags.
+    public let json: JSONValue
+    public let description: String
+    /// The ARNs of its stop conditions.
+    public private(set) var stopAlarms: [String] = []
+    private(set) var targets: [FISTarget] = []
+    private(set) var actions: [FISAction] = []
+    /// Whether an action without targets is skipped instead of failing the experiment.
+    let skipsEmptyTargets: Bool
+
+    static let memberNames = [
+        "description", "targets", "actions", "stopConditions", "roleArn", "logConfiguration",
+        "experimentOptions", "experimentReportConfiguration",
+    ]
+
+    /// Parses the input of `CreateExperimentTemplate`.
+    public init(_ request: JSONValue) throws(ServiceFailure) {
+        var json = request.keeping(Self.memberNames)
+        guard json.serialized().count <= FISQuotas.templateBytesMax else {
+            throw .invalid("A template may have \(FISQuotas.templateBytesMax) bytes at most.")
+        }
+        // The template is saved three levels deep in a file, which must stay within the parser's
+        // limit.
+        guard (try? JSONValue(parsing: JSONValue.array([[[json]]]).serialized())) != nil else {
+            throw .invalid("The template is nested too deeply.")
+        }
+        let members = try FISInput(json, "A template")
+        self.description = try members.required("description", max: 512)
+        _ = try members.required("roleArn", max: 2_048)
+        _ = try members.object("logConfiguration")
+        _ = try members.object("experimentReportConfiguration")
+        let options = try members.object("experimentOptions")
+        let accounts = try options.choice(
+            "accountTargeting",
+            among: ["single-account", "multi-account"]
+        )
+        let mode = try options.choice("emptyTargetResolutionMode", among: ["fail", "skip"])
+        self.skipsEmptyTargets = mode == "skip"
+        json["experimentOptions"] = [
+            "accountTargeting": .string(accounts), "emptyTargetResolutionMode": .string(mode),
+        ]
+        json["targets"] = try members.object("targets").json
+        self.json = json
+        try self.readStopConditions(members)
+        for entry in try members.entries("targets") { self.targets.append(try FISTarget(entry)) }
+        for entry in try members.entries("actions") {
+            self.actions.append(try FISAction(entry, among: self.targets))
+        }
+        try self.validateActionOrder()
+    }
+
+    private mutating func readStopConditions(_ members: FISInput) throws(ServiceFailure) {
+        let conditions = try members.list("stopConditions")
+        guard !conditions.isEmpty else {
+            throw .invalid("Missing required parameter: stopConditions")
+        }
+        guard conditions.count <= FISQuotas.stopConditionsMax else {
+            throw .quotaExceeded("stop conditions", FISQuotas.stopConditionsMax)
+        }
+        for json in conditions {
+            let condition = try FISInput(json, "A stop condition")
+            _ = try condition.required("source", max: 64)
+            let source = try condition.choice("source", among: ["none", "aws:cloudwatch:alarm"])
+            guard source != "none" else { continue }
+            let arn = try condition.required("value", max: 2_048)
+            guard ARNParts(arn) != nil else { throw .invalid("Invalid ARN: \(arn)") }
+            self.stopAlarms.append(arn)
+        }
+    }
+
+    private func validateActionOrder() throws(ServiceFailure) {
+        guard !self.actions.isEmpty else { throw .invalid("Missing required parameter: actions") }
+        guard self.actions.count <= FISQuotas.actionsMax else {
+            throw .quotaExceeded("actions", FISQuotas.actionsMax)
+        }
+        guard self.actions.count(where: \.startAfter.isEmpty) <= FISQuotas.parallelActionsMax else {
+            throw .quotaExceeded("parallel actions", FISQuotas.parallelActionsMax, end: "")
+        }
+        let names = self.actions.map(\.name)
+        // JSON distinguishes Unicode normalization forms, but Swift strings do not.
+        guard Set(names).count == names.count else {
+            throw .invalid("Two actions have the same name.")
+        }
+        for action in self.actions {
+            guard let unknown = action.startAfter.first(where: { !names.contains($0) }) else {
+                continue
+            }
+            throw .invalid("Action \(action.name) starts after \(unknown), which is not defined.")
+        }
+        let ends = self.actionEndTimes
+        if let stuck = names.first(where: { ends[$0] == nil }) {
+            throw .invalid("Action \(stuck) can never start: startAfter goes round in a circle.")
+        }
+    }
+
+    /// The end of each reachable action, in seconds from the start, assuming that none is skipped.
+    private var actionEndTimes: [String: UInt64] {
+        var ends: [String: UInt64] = [:]
+        for _ in self.actions {
+            for action in self.actions where action.startAfter.allSatisfy({ ends[$0] != nil }) {
+                let start = action.startAfter.compactMap { ends[$0] }.max() ?? 0
+                ends[action.name] = start + action.seconds
+            }
+        }
+        return ends
+    }
+
+    // MARK: Cluster requirements
+
+    /// The total duration if no action is skipped.
+    public var seconds: UInt64 { self.actionEndTimes.values.max() ?? 0 }
+
+    /// The region in the template's ARNs, or nil if none has one.
+    public var region: String? {
+        let arns = self.targets.flatMap(\.arns) + self.alarms.compactMap { ARNParts($0) }
+        return arns.compactMap(\.region).first
+    }
+
+    /// The regions that its actions name.
+    public var otherRegions: [String] {
+        self.actions.compactMap { action in
+            switch action.intent {
+            case .disruptRegions(let region), .errors(_, let region): region
+            case .wait, .assertAlarms, .pauseReplication, .disrupt, .unsupported: nil
+            }
+        }
+    }
+
+    /// The tables that the template names, possibly with duplicates.
+    public var tables: [String] {
+        self.targets.filter(\.targetsTables).flatMap(\.arns).compactMap(\.name)
+            + self.actions.compactMap {
+                if case .errors(let plan, _) = $0.intent { plan.table } else { nil }
+            }
+    }
+
+    /// The tags of each target that selects tables by tag.
+    public var tableTags: [[Tag]] {
+        self.targets.filter { $0.targetsTables && !$0.tags.isEmpty }.map(\.tags)
+    }
+
+    /// The ARNs of all stop-condition and asserted alarms.
+    var alarms: [String] {
+        self.actions.reduce(into: self.stopAlarms) { arns, action in
+            if case .assertAlarms(let asserted, _) = action.intent { arns += asserted }
+        }
+    }
+}

@@ -1,0 +1,137 @@
+import AWSProtocols
+import JSON
+import Primitives
+
+/// A target of a template: resources of one type, named or tagged, and how many of them.
+struct FISTarget: Sendable {
+    private enum Selection: Sendable {
+        case all
+        case count(Int)
+        case percent(Int)
+    }
+
+    /// The resources that a target resolves to in a cluster.
+    enum Resolution: Equatable, Sendable {
+        /// Tables, zones, or the region.
+        case found([String])
+        /// No resource matches, for the given reason; the template decides whether this is an
+        /// error.
+        case empty(String)
+        /// A named table does not exist, which is always an error.
+        case missing(String)
+    }
+
+    let name: String
+    let type: String
+    private(set) var arns: [ARNParts] = []
+    let tags: [Tag]
+    private let selection: Selection
+    /// The zones to which the target is restricted, or all if empty.
+    private(set) var zones: [String] = []
+
+    var targetsTables: Bool { self.type == FISResourceType.globalTable.rawValue }
+
+    init(_ entry: JSONValue.Member) throws(ServiceFailure) {
+        let members = try FISInput(entry.value, "Target \(entry.name)")
+        self.name = entry.name
+        self.type = try members.required("resourceType", max: 128)
+        self.selection = try Self.parseSelection(try members.required("selectionMode", max: 64))
+        self.tags = (try members.tags("resourceTags").members ?? []).map {
+            Tag($0.name, $0.value.string ?? "")
+        }
+        let parameters = try members.stringMap("parameters", max: 1_024)
+        let arns = try members.texts("resourceArns")
+        guard arns.count <= FISQuotas.arnsMax else { throw .tooLong("resourceArns") }
+        for arn in arns {
+            guard let name = ARNParts(arn) else { throw .invalid("Invalid ARN: \(arn)") }
+            self.arns.append(name)
+        }
+        guard arns.isEmpty || self.tags.isEmpty else {
+            throw .invalid("Target \(entry.name) cannot have both resourceArns and resourceTags.")
+        }
+        guard !arns.isEmpty || !self.tags.isEmpty || parameters.json != [:] else {
+            throw .invalid("Target \(entry.name) needs resourceArns, resourceTags or parameters.")
+        }
+        if let zone = parameters["availabilityZoneIdentifier"]?.string { self.zones = [zone] }
+        for json in try members.list("filters") {
+            let filter = try FISInput(json, "A filter")
+            let path = try filter.required("path", max: 256)
+            let values = try filter.texts("values")
+            if ["AvailabilityZone", "AvailabilityZoneId"].contains(path) { self.zones = values }
+            // Ignoring the filter would disrupt tables that the template excludes.
+            if self.targetsTables { throw .invalid("Atoll cannot filter tables by \(path).") }
+        }
+    }
+
+    private static func parseSelection(_ text: String) throws(ServiceFailure) -> Selection {
+        if text == "ALL" { return .all }
+        let word = text.prefix { $0 != "(" }
+        if text.hasSuffix(")"), let number = Int(text.dropFirst(word.count + 1).dropLast()) {
+            if word == "COUNT", number > 0 { return .count(number) }
+            if word == "PERCENT", (1...100).contains(number) { return .percent(number) }
+        }
+        throw .invalid("'selectionMode' must be ALL, COUNT(n) or PERCENT(n), not \(text).")
+    }
+
+    // MARK: Resolution
+
+    func resolve(in inventory: FISTargetInventory, _ random: inout SplitMix64) -> Resolution {
+        let all = self.candidates(in: inventory)
+        guard case .found(let names) = all else { return all }
+        let count =
+            switch self.selection {
+            case .all: names.count
+            case .count(let count): count
+            case .percent(let percent): names.count * percent / 100
+            }
+        guard count > 0 else { return .empty("The share of \(names.count) is less than one.") }
+        return .found(names.sorted().shuffled(using: &random).prefix(count).sorted())
+    }
+
+    private func candidates(in inventory: FISTargetInventory) -> Resolution {
+        switch FISResourceType(rawValue: self.type) {
+        case nil: return .empty("Atoll has no resource of type \(self.type).")
+        case .transitGateway, .role: return .found([inventory.region])
+        case .subnet:
+            let zones = inventory.zones.enumerated().filter { index, zone in
+                self.zones.isEmpty || self.zones.contains { Self.matchesZone($0, zone: zone, at: index) }
+            }
+            guard !zones.isEmpty else {
+                return .empty(
+                    "\(inventory.region) has no zone \(self.zones.joined(separator: ", "))."
+                )
+            }
+            return .found(zones.map(\.element))
+        case .globalTable: return self.arns.isEmpty ? self.resolveByTags(inventory) : self.resolveByARNs(inventory)
+        }
+    }
+
+    /// Matches a zone name or ID; `use1-az2` means the second zone, and a placeholder the first.
+    private static func matchesZone(_ word: String, zone: String, at index: Int) -> Bool {
+        word == zone || word.hasSuffix("-az\(index + 1)")
+            || ARNParts.nonPlaceholder(word) == nil && index == 0
+    }
+
+    private func resolveByTags(_ inventory: FISTargetInventory) -> Resolution {
+        let tables = inventory.globalTables.filter { self.tags.allSatisfy($0.tags.contains) }
+        guard !tables.isEmpty else {
+            let tags = self.tags.map(\.text).joined(separator: " and ")
+            return .empty("No global table in \(inventory.region) has the tag \(tags).")
+        }
+        return .found(tables.map(\.name))
+    }
+
+    private func resolveByARNs(_ inventory: FISTargetInventory) -> Resolution {
+        let known = inventory.globalTables.map(\.name)
+        for arn in self.arns {
+            if let region = arn.region, region != inventory.region {
+                return .missing("Its table is in \(region), the experiment in \(inventory.region).")
+            }
+            guard arn.name.map(known.contains) ?? !known.isEmpty else {
+                let table = arn.name.map { " " + $0 } ?? ""
+                return .missing("There is no global table\(table) in \(inventory.region).")
+            }
+        }
+        return .found(known.filter { name in self.arns.contains { ($0.name ?? name) == name } })
+    }
+}

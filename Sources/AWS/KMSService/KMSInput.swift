@@ -1,0 +1,72 @@
+import AWSProtocols
+import JSON
+
+/// The KMS limits of one region.
+public enum KMSQuotas {
+    /// The maximum number of keys; deleted keys are retained until their slots are needed.
+    public static let keys = 1_000
+    public static let aliases = 1_000
+    public static let aliasesPerKey = 50
+    public static let tags = 50
+    /// The maximum number of on-demand rotations per key, as in AWS.
+    public static let rotations = 25
+    public static let policyBytes = 32_768
+    /// Bounds the key file, which every node reads.
+    public static let policyBytesPerRegion = 1 << 19
+}
+
+/// A KMS request whose members are validated against the service model.
+struct KMSInput: ServiceInput {
+    let json: JSONValue
+
+    init(_ json: JSONValue) { self.json = json }
+
+    func rejection(of name: String, _ violation: InputViolation) -> ServiceFailure {
+        switch violation {
+        case .absent: .constraint(nil, name, "not be null")
+        case .wrongType(let kind): ServiceFailure("SerializationException", "\(name) must be \(kind).")
+        case .length(let text, let rule): .constraint(String(text.prefix(100)), name, rule)
+        }
+    }
+
+    func required(_ name: String, _ length: ClosedRange<Int> = 1...2_048) throws(ServiceFailure)
+        -> String
+    {
+        try self.require(name, try self.text(name, length))
+    }
+
+    func integer(_ name: String, in range: ClosedRange<Int>) throws(ServiceFailure) -> Int? {
+        guard let number = try self.value(name, as: "an integer", { $0.int }) else { return nil }
+        guard range.contains(number) else {
+            let rule = "have value between \(range.lowerBound) and \(range.upperBound)"
+            throw .constraint(String(number), name, rule)
+        }
+        return number
+    }
+
+    func list(_ name: String) throws(ServiceFailure) -> [JSONValue]? {
+        try self.value(name, as: "a list") { $0.array }
+    }
+
+    /// Returns a page of a list operation; `all` must be sorted by its `key` member.
+    func page(_ name: String, _ all: [JSONValue], by key: String) throws(ServiceFailure)
+        -> JSONValue
+    {
+        let size = try self.integer("Limit", in: 1...1_000) ?? 100
+        let marker = try self.text("Marker", 1...1_024)
+        let page = ServicePage(of: all, after: marker, size: size) { $0[key]?.string ?? "" }
+        guard let page else { throw ServiceFailure("InvalidMarkerException", "Invalid marker") }
+        let response: JSONValue = ["Truncated": .bool(page.token != nil)]
+        return response.adding(page.json(name, token: "NextMarker") { $0 })
+    }
+}
+
+extension ServiceFailure {
+    static func unsupported(_ message: String) -> ServiceFailure {
+        ServiceFailure("UnsupportedOperationException", message)
+    }
+
+    static func limitExceeded(_ count: Int, _ what: String) -> ServiceFailure {
+        ServiceFailure("LimitExceededException", "There is a limit of \(count) \(what).")
+    }
+}

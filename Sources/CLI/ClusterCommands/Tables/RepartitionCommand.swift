@@ -1,0 +1,120 @@
+import ClusterReports
+import CommandKit
+import ControlAPI
+import EventLoop
+import Glibc
+import JSON
+import Primitives
+
+/// Runs `atoll partition split` and `merge`, and waits for the operation to finish.
+struct RepartitionCommand {
+    let command: ParsedCommand
+    let console: Console
+    let client: ControlClient
+
+    /// The timeout without progress, which is longer than the catalog's own.
+    private static let timeout: Nanoseconds = .seconds(60)
+
+    func run() throws(ClusterError) -> Int32 {
+        let begun = try self.begin()
+        let (region, children) = (begun.region, begun.succession.heirs)
+        let (table, done) = try MainLoop.run { loop throws(ClusterError) in
+            try await self.follow(children, in: region, loop)
+        }
+        let partitions = table.partitions
+        let made = partitions.filter { children.contains($0.id) }
+        if self.command.has("--json") {
+            self.console.print([
+                "region": .string(region), "succession": JSONValue(encoding: done),
+                "heirs": JSONValue(encoding: made), "partitions": .integer(partitions.count),
+            ])
+            return ExitCode.success
+        }
+        let (began, ended) = (done.beganAtNs, done.endedAtNs ?? 0)
+        var text =
+            "\(PartitionView.describeRepartition(done)), in \(DisplayFormat.duration(ended - min(began, ended))) "
+            + self.console.style.green("✓") + "\n"
+        for child in made {
+            let items =
+                child.items.map { DisplayFormat.count(Int(clamping: $0), "item") } ?? "no leader yet"
+            text += "  partition \(child.place): \(items)\n"
+        }
+        self.showProgress("")
+        self.console.print(
+            text + "\(PartitionView.name(table.table, index: table.index)) has "
+                + "\(DisplayFormat.count(partitions.count, "partition")) in \(region)\n"
+        )
+        return ExitCode.success
+    }
+
+    private func begin() throws(ClusterError) -> SupervisorAPI.Reshape {
+        let command = self.command
+        var request = SupervisorAPI.ReshapeRequest { $0.table = command.positionals[0] }
+        (request.region, request.index) = (command.value("--region"), command.value("--index"))
+        (request.key, request.at) = (command.value("--key"), command.value("--at"))
+        if let text = self.command.value("--partition") {
+            guard let position = Int(text) else {
+                throw ClusterError(
+                    "--partition \(text) is not a number",
+                    hint: "Use a number from atoll partitions; the first is 1."
+                )
+            }
+            request.partition = position
+        }
+        let isMerge = command.spec.verb == "merge"
+        let route = isMerge ? SupervisorAPI.mergePartitions : SupervisorAPI.splitPartition
+        while true {
+            switch try self.client.attempt(route, request) {
+            case .success(let reply): return reply.value
+            case .failure(let error) where error.status == 202:
+                request.id = try? error.details.decoded(as: SupervisorAPI.Reshape.Pending.self).id
+                self.showProgress("finding the split point")
+            case .failure(let error):
+                if command.has("--json") { self.console.print(error.details) }
+                throw ClusterError(error.message, hint: error.hint ?? "")
+            }
+        }
+    }
+
+    /// Returns the table or index and the finished operation, once these child partitions serve.
+    @MainLoop private func follow(_ children: [UInt64], in region: String, _ loop: EventLoop)
+        async throws(ClusterError) -> (SupervisorAPI.Partitions.Table, NodeAPI.Succession)
+    {
+        let name = self.command.positionals[0]
+        let filter = SupervisorAPI.TableFilter { ($0.table, $0.region) = (name, region) }
+        let hint = "See atoll status, and atoll partitions \(name)\(self.command.clusterOption)"
+        var (movedAt, copied) = (loop.now, UInt64?.none)
+        while loop.now - movedAt < Self.timeout {
+            let tables = try self.client.call(SupervisorAPI.partitions, filter).value.tables
+            for table in tables {
+                guard let ended = table.history.first(where: { $0.heirs == children })
+                else { continue }
+                if ended.phase == "done" { return (table, ended) }
+                self.showProgress("")
+                throw ClusterError(
+                    "the operation was aborted; the partitions are unchanged",
+                    hint: hint
+                )
+            }
+            let inFlight = tables.flatMap { $0.underWay }.first { $0.heirs == children }
+            if let inFlight {
+                if inFlight.bytesCopied != copied { movedAt = loop.now }
+                copied = inFlight.bytesCopied
+                self.showProgress(PartitionView.progress(inFlight))
+            }
+            await loop.sleep(milliseconds: 100)
+        }
+        self.showProgress("")
+        throw ClusterError(
+            "the operation is not making progress; it continues in the background",
+            hint: hint
+        )
+    }
+
+    /// Overwrites one progress line, on a terminal only.
+    private func showProgress(_ text: String) {
+        guard !self.command.has("--json"), isatty(STDOUT_FILENO) == 1 else { return }
+        self.console.eraseLine()
+        self.console.print(CellText.truncated(text, to: (self.console.style.width ?? 80) - 1))
+    }
+}

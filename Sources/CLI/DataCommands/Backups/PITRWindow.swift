@@ -1,0 +1,104 @@
+import CommandKit
+import ControlAPI
+import JSON
+
+typealias PITRWindow = BackupList.Window
+
+extension PITRWindow {
+    /// Returns a table's PITR windows in the cluster's region order.
+    ///
+    /// They come from the supervisor, because an unavailable region still has its backups.
+    static func all(of table: String, _ context: DataCommandContext) throws(ClusterError) -> [PITRWindow] {
+        let windows = try context.backupList(table: table).windows
+        return context.regions.flatMap { region in windows.filter { $0.region == region } }
+    }
+
+    /// Enables or disables PITR; a nil `days` leaves the retention period to the region.
+    static func setEnabled(
+        _ isOn: Bool,
+        days: Int? = nil,
+        table: String,
+        in region: String,
+        _ context: DataCommandContext
+    ) throws(ClusterError) {
+        var specification: JSONValue = ["PointInTimeRecoveryEnabled": .bool(isOn)]
+        specification["RecoveryPeriodInDays"] = days.map { .integer($0) }
+        try context.call(
+            "UpdateContinuousBackups",
+            ["TableName": .string(table), "PointInTimeRecoverySpecification": specification],
+            in: region,
+            hints: ["ContinuousBackupsUnavailableException": "Try again when the table is active."]
+        )
+    }
+
+    /// Waits until the base copy is complete; nil after Ctrl-C.
+    static func waitForBaseCopy(
+        of table: String,
+        in region: String,
+        _ context: DataCommandContext
+    ) throws(ClusterError) -> PITRWindow? {
+        try context.wait { () throws(ClusterError) -> PITRWindow? in
+            guard let window = try context.backupList(table: table, region: region).windows.first
+            else {
+                throw ClusterError(
+                    "PITR for \(table) in \(region) was disabled while this command was waiting",
+                    hint: "See \(context.commandLine("backups", table))"
+                )
+            }
+            context.reporter.showProgress(
+                "base copy of \(table) in \(region): "
+                    + (window.trouble ?? "in progress")
+            )
+            return window.earliestNs == nil ? nil : window
+        }
+    }
+
+    /// Formats the earliest restore time, rounded up to a millisecond so that it is valid input.
+    static func text(earliest: UInt64) -> String { TimeText.localTime(earliest + 999_999) }
+
+    var text: String {
+        self.earliestNs.map { "\(self.region) can restore from \(Self.text(earliest: $0))" }
+            ?? "\(self.region) is creating its base copy"
+    }
+}
+
+extension DataCommandContext {
+    /// Parses an option as a time in the past; nil if the option is absent.
+    func pastTime(option: String) throws(ClusterError) -> UInt64? {
+        guard let text = self.command.value(option) else { return nil }
+        let now = TimeText.now
+        guard let time = RestoreTimeFormat.read(text, now: now) else {
+            throw ClusterError("\(option) \(text) is not a valid time", hint: RestoreTimeFormat.forms)
+        }
+        guard time <= now else {
+            throw ClusterError(
+                "\(option) \(TimeText.localTime(time)) is in the future",
+                hint: "The local time is \(TimeText.localTime(now)). Append Z to a time for UTC."
+            )
+        }
+        return time
+    }
+
+    /// The backup that a name, an id or an ARN stands for.
+    func backup(_ word: String, of table: String? = nil) throws(ClusterError) -> BackupList.Backup {
+        let found = try self.backupList(table: table, region: self.command.value("--region"))
+            .backups.filter {
+                [$0.name, $0.arn, $0.id].contains(word)
+            }
+        if found.count == 1 { return found[0] }
+        guard !found.isEmpty else {
+            throw ClusterError(
+                "there is no backup \(word)" + (table.map { " of \($0)" } ?? ""),
+                hint: "\(self.commandLine("backups")) lists them."
+            )
+        }
+        let choices = found.suffix(10).map {
+            "\n    \($0.id)  \($0.table) in \($0.region), "
+                + BackupsView.time($0.momentNs)
+        }
+        throw ClusterError(
+            "\(found.count) backups are called \(word)",
+            hint: "Specify one by ID:" + choices.joined()
+        )
+    }
+}

@@ -1,0 +1,143 @@
+public import CommandKit
+public import DataModel
+import UserText
+
+/// A table of a database, or the rows of a plain file.
+public struct Relation: Equatable, Sendable {
+    public struct Column: Equatable, Sendable {
+        public var name: String
+        public var type: ColumnType
+        public var isRequired = false
+    }
+
+    /// A foreign key.
+    public struct ForeignKey: Equatable, Sendable {
+        public var columns: [String]
+        public var relation: String
+        /// The referenced columns; empty means the primary key.
+        public var targets: [String]
+        /// Whether the key has `ON DELETE CASCADE`.
+        public var isCascading = false
+    }
+
+    /// The relation name that a mapping uses for a plain file.
+    static let rows = "rows"
+
+    public var name: String
+    public var columns: [Column] = []
+    /// The primary key, which for a plain file is guessed from its first rows.
+    public var key: [String] = []
+    public var references: [ForeignKey] = []
+
+    func column(_ name: String) -> Column? { self.columns.first { $0.name == name } }
+}
+
+/// Why a row does not become an item.
+public struct RowRejection: Error, Equatable, Sendable {
+    /// The cause, worded identically for all rows that the same fix would cure.
+    public var reason: String
+    /// The offending value in this row.
+    public var found = ""
+
+    init(_ reason: String, found: String = "") {
+        self.reason = reason
+        self.found = found
+    }
+}
+
+/// One row of a file; SQL NULLs and empty CSV fields have no cell.
+public struct Row {
+    public typealias Cells = [(name: String, value: AttributeValue)]
+
+    /// The index of the row's relation in its source.
+    public var relation = 0
+    /// The row's line number, if the format has one.
+    public var line: Int?
+    public var cells: Result<Cells, RowRejection>
+}
+
+/// The relations and rows of an input file in any format.
+public protocol ImportSource: AnyObject {
+    var format: FileFormat { get }
+    var relations: [Relation] { get }
+    /// Warnings about content that is skipped or guessed.
+    var warnings: [String] { get }
+
+    /// Passes each row to `take`, from the first, until it returns false.
+    func read(_ take: (Row) throws(ClusterError) -> Bool) throws(ClusterError)
+}
+
+/// The kinds of file that are read, by the names that `--format` takes.
+public enum FileFormat: String, CaseIterable, Sendable {
+    case json, csv, sqlite, postgres, mysql, sql
+    case dynamoDBJSON = "dynamodb-json"
+    case sqliteDump = "sqlite-dump"
+
+    var title: String {
+        switch self {
+        case .json: "JSON"
+        case .dynamoDBJSON: "DynamoDB JSON"
+        case .csv: "CSV"
+        case .sqlite: "an SQLite database"
+        case .sqliteDump: "an SQLite dump"
+        case .postgres: "a PostgreSQL dump"
+        case .mysql: "a MySQL dump"
+        case .sql: "standard SQL"
+        }
+    }
+
+    /// Whether rows may have any attributes, and their values say what they are.
+    var isJSON: Bool { self == .json || self == .dynamoDBJSON }
+
+    /// Detects the format from a file's first bytes and, if those are ambiguous, its name.
+    public init(of input: ImportInput) throws(ClusterError) {
+        let start = try InputStream(input).next() ?? []
+        let text = String(decoding: start.prefix(65_536), as: UTF8.self)
+        let fileExtension = FileSignature.fileExtension(of: input)
+        try FileSignature.rejectUnsupported(input, start: start, fileExtension: fileExtension)
+        let first = text.split(whereSeparator: \.isWhitespace).first?.uppercased() ?? ""
+        if text.hasPrefix("SQLite format 3\0") {
+            self = .sqlite
+        } else if text.hasPrefix("PGDMP") {
+            throw ClusterError(
+                "\(input.name) is a pg_dump archive, which only PostgreSQL reads",
+                hint:
+                    "pg_restore -f - \(Escape.shell(input.name)) | atoll table import - "
+                    + "--name NAME"
+            )
+        } else if first.hasPrefix("$ION_1_0") {
+            throw ClusterError(
+                "\(input.name) is Ion, which only ImportTable reads",
+                hint: "Export as dynamodb-json, or call ImportTable with InputFormat ION."
+            )
+        } else if ["csv", "tsv", "tab"].contains(fileExtension) {
+            self = .csv
+        } else if first.hasPrefix("{") || first.hasPrefix("[") || fileExtension.contains("json") {
+            self = try JSONSource.isTyped(input) ? .dynamoDBJSON : .json
+        } else if fileExtension == "sql" || Self.sqlStarts.contains(first)
+            || first.hasPrefix("/*") || first.hasPrefix("--")
+        {
+            self = try SQLDialects.format(of: input)
+        } else if start.prefix(4_096).contains(0) {
+            throw ClusterError(
+                "\(input.name) is neither UTF-8 text nor an SQLite database",
+                hint: "\"atoll table import --help\" lists the supported formats."
+            )
+        } else {
+            self = .csv
+        }
+    }
+
+    private static let sqlStarts = ["PRAGMA", "BEGIN", "BEGIN;", "CREATE", "DROP", "SET", "INSERT"]
+
+    /// Opens a file, reading as much as is needed to determine its schema.
+    public func source(_ input: ImportInput, csv: CSVOptions = .init()) throws(ClusterError) -> any ImportSource
+    {
+        switch self {
+        case .json, .dynamoDBJSON: try JSONSource(input, format: self)
+        case .csv: try CSVSource(input, options: csv)
+        case .sqlite, .sqliteDump: try SQLiteSource(input, format: self)
+        case .postgres, .mysql, .sql: try DumpSource(input, format: self)
+        }
+    }
+}

@@ -1,0 +1,135 @@
+public import DataModel
+import Primitives
+
+/// Converts rows to items by a mapping, and rejects those that DynamoDB would reject.
+public struct RowConverter {
+    private struct Rule {
+        var added: [(name: [UInt8], template: ColumnTemplate, type: ColumnType)]
+        var columns: [String: (name: [UInt8], type: ColumnType)] = [:]
+    }
+
+    private let schema: KeySchema
+    private let indexes: [(name: String, key: ImportMapping.Key)]
+    /// The rule for each relation; nil if it is omitted.
+    private let rules: [Rule?]
+    /// The decimal separator that the user chose for a CSV file.
+    private let decimal: UInt8?
+
+    public init(_ mapping: ImportMapping, for source: any ImportSource) {
+        self.schema = KeySchema(
+            partitionKey: mapping.key[0],
+            sortKey: mapping.key.dropFirst().first
+        )
+        self.indexes = mapping.indexes
+        self.decimal = (source as? CSVSource)?.options.decimal
+        func keyType(_ name: String) -> ColumnType? {
+            mapping.keyAttributes.first { $0.text == name }.map { ColumnType($0.type) }
+        }
+        self.rules = source.relations.map { relation in
+            guard let written = mapping.rules.first(where: { $0.relation == relation.name }) else {
+                return nil
+            }
+            var rule = Rule(
+                added: written.added.map { (Array($0.utf8), $1, keyType($0) ?? .string) }
+            )
+            // Convert key columns to the key's type, unless the file declares its own types.
+            for key in mapping.keyAttributes where source.format != .dynamoDBJSON {
+                rule.columns[key.text] = (key.name, ColumnType(key.type))
+            }
+            for column in written.columns {
+                let name = column.attribute ?? column.name
+                let type = column.type == .skip ? .skip : keyType(name) ?? column.type
+                rule.columns[column.name] = (Array(name.utf8), type)
+            }
+            return rule
+        }
+    }
+
+    public func hasRule(for relation: Int) -> Bool { self.rules[relation] != nil }
+
+    /// Returns a row's item and key, or throws the reason that DynamoDB would reject it.
+    ///
+    /// The row's relation must have a rule. `number` is the row's number within that relation.
+    public func item(of row: Row, number: Int) throws(RowRejection) -> (key: ItemKey, item: Item) {
+        guard let rule = self.rules[row.relation] else { preconditionFailure("it is left out") }
+        let cells = try row.cells.get()
+        func converted(_ name: [UInt8], _ value: AttributeValue, _ type: ColumnType)
+            throws(RowRejection) -> AttributeValue?
+        {
+            guard 1...ItemLimits.attributeNameBytesMax ~= name.count else {
+                throw RowRejection("an attribute's name is empty or too long")
+            }
+            do throws(RowRejection) {
+                return try type.converted(type == .number ? self.ungrouped(value) : value)
+            } catch {
+                throw RowRejection(
+                    "\(String(utf8: name.prefix(60))): \(error.reason)",
+                    found: error.found
+                )
+            }
+        }
+        var entries: [(name: [UInt8], value: AttributeValue)] = []
+        for cell in cells {
+            let column = rule.columns[cell.name]
+            let name = column?.name ?? Array(cell.name.utf8)
+            if let value = try converted(name, cell.value, column?.type ?? .any) {
+                entries.append((name, value))
+            }
+        }
+        // Inserting unsorted names would take quadratic time.
+        var map = AttributeMap(entries.sorted { ByteOrder.isLess($0.name, $1.name) })
+        for added in rule.added {
+            guard let text = added.template.filled(from: cells, number: number) else {
+                guard self.schema.isKey(added.name), map[added.name] == nil else { continue }
+                throw RowRejection("the key \(added.template.text) lacks a column")
+            }
+            if let value = try converted(added.name, .string(text), added.type) {
+                map[added.name] = value
+            }
+        }
+        guard map.entries.allSatisfy({ $0.value.depth <= ItemLimits.nestingMax }) else {
+            throw RowRejection("nested deeper than DynamoDB allows")
+        }
+        let item = Item(map)
+        guard !item.isTooLarge else { throw RowRejection("larger than 400 KB", found: "\(item.size) B") }
+        return (try self.key(of: item), item)
+    }
+
+    /// Applies `--decimal` to the text of a number.
+    private func ungrouped(_ value: AttributeValue) throws(RowRejection) -> AttributeValue {
+        guard let decimal = self.decimal, case .string(let text) = value else { return value }
+        guard let plain = CSVValue.ungrouped(CSVValue.trimmed(text[...]), decimal: decimal) else {
+            throw RowRejection("not a number", found: String(utf8: text.prefix(60)))
+        }
+        return .string(Array(plain))
+    }
+
+    private func key(of item: Item) throws(RowRejection) -> ItemKey {
+        var owner = "the key"
+        do throws(KeyError) {
+            let key = try ItemKey(self.schema, from: item)
+            for index in self.indexes {
+                owner = index.name
+                for (position, attribute) in index.key.enumerated() {
+                    guard let value = item[attribute.name] else { continue }
+                    _ = try ItemKey.keyBytes(value, attribute, isSortKey: position > 0)
+                }
+            }
+            return key
+        } catch {
+            switch error {
+            case .missing(let attribute): throw RowRejection("\(attribute.text) of \(owner) is missing")
+            case .empty(let attribute): throw RowRejection("\(attribute.text) of \(owner) is empty")
+            case .typeMismatch(let attribute, let actual):
+                let type = ColumnType(attribute.type).rawValue
+                throw RowRejection(
+                    "\(attribute.text) of \(owner) is not of type \(type)",
+                    found: actual.code
+                )
+            case .tooLong(let attribute, _, let limit):
+                throw RowRejection("\(attribute.text) of \(owner) is longer than \(limit) bytes")
+            case .extraAttribute: preconditionFailure("an item may have any attributes")
+            }
+        }
+    }
+}

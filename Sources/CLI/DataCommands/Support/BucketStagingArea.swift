@@ -1,0 +1,118 @@
+import CommandKit
+import ControlAPI
+import Glibc
+import ObjectStore
+
+/// A command's temporary folder in a bucket, which stages files for imports and exports.
+final class BucketStagingArea {
+    static let bucket = "atoll-staging"
+
+    /// The prefix of all its keys, without the trailing slash.
+    let folder: String
+    private let bucket: any Bucket
+    private var count = 0
+
+    init(_ context: DataCommandContext) throws(ClusterError) {
+        let overview = try context.backupList()
+        self.bucket = try Self.openBucket(Self.bucket, overview, context)
+        // Several clusters may share one S3.
+        let home = "\(context.cluster.controlPort)/"
+        self.folder = home + "\(getpid())-\(ProcessTable.startTime(of: getpid()))"
+        guard !overview.jobs.contains(where: \.isInFlight) else { return }
+        // Delete the leftovers of commands that were killed while their jobs ran.
+        for object in (try? self.bucket.list(prefix: home)) ?? [] {
+            let owner = object.key.dropFirst(home.count).prefix { $0 != "/" }.split(separator: "-")
+            guard owner.count == 2, let pid = Int32(owner[0]),
+                !ProcessTable.isAlive(pid, startTime: UInt64(owner[1]))
+            else { continue }
+            try? self.bucket.remove(object.key)
+        }
+    }
+
+    /// Creates a bucket if needed, and returns its location: a folder, or `s3://NAME`.
+    static func ensureExists(bucket name: String, _ context: DataCommandContext) throws(ClusterError) -> String {
+        let overview = try context.backupList()
+        _ = try self.openBucket(name, overview, context)
+        return overview.s3 == nil ? overview.buckets + "/" + name : "s3://" + name
+    }
+
+    private static func openBucket(
+        _ name: String,
+        _ overview: BackupList,
+        _ context: DataCommandContext
+    ) throws(ClusterError) -> any Bucket {
+        let location = BucketLocation(
+            folder: overview.buckets,
+            s3: overview.s3,
+            region: context.regions[0]
+        )
+        return try self.mappingBucketErrors { () throws(BucketError) in
+            let bucket = try location.bucket(named: name)
+            try bucket.create()
+            return bucket
+        }
+    }
+
+    private static func mappingBucketErrors<Value>(
+        _ work: () throws(BucketError) -> Value
+    ) throws(ClusterError) -> Value {
+        do { return try work() } catch { throw ClusterError(error.message, hint: "") }
+    }
+
+    /// Where ``add(_:)`` puts objects.
+    var items: String { self.folder + "/items/" }
+
+    /// Adds an object under a key that preserves insertion order.
+    func add(_ bytes: [UInt8]) throws(ClusterError) {
+        self.count += 1
+        let key = self.items + String(1_000_000 + self.count).dropFirst() + ".json"
+        _ = try Self.mappingBucketErrors { () throws(BucketError) in try self.bucket.write(bytes, to: key) }
+    }
+
+    /// Copies all that it holds, each object as a file.
+    func copy(into target: String) throws(ClusterError) {
+        // Copy manifests last, so that their presence implies a complete export.
+        let objects = try self.objects()
+        for object in objects.filter(Self.isData) + objects.filter({ !Self.isData($0) }) {
+            let path = target + object.key.dropFirst(self.folder.count)
+            try? Files.createDirectory(Files.directory(of: path))
+            let file = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0o644)
+            guard file >= 0 else { throw ImportInput.failure("write", path) }
+            defer { close(file) }
+            try self.copy(object, to: file, named: path)
+        }
+    }
+
+    /// Returns the staged export's data files, concatenated.
+    func data() throws(ClusterError) -> ImportInput {
+        guard let file = tmpfile().map(fileno) else { throw ImportInput.failure("write", "in /tmp") }
+        for object in try self.objects() where Self.isData(object) {
+            try Interrupt.check()
+            try self.copy(object, to: file, named: "in /tmp")
+        }
+        return ImportInput("the export", open: file)
+    }
+
+    func remove() {
+        for object in (try? self.objects()) ?? [] { try? self.bucket.remove(object.key) }
+    }
+
+    private static func isData(_ object: StoredObject) -> Bool { object.key.hasSuffix(".gz") }
+
+    private func objects() throws(ClusterError) -> [StoredObject] {
+        try Self.mappingBucketErrors { () throws(BucketError) in try self.bucket.list(prefix: self.folder + "/") }
+    }
+
+    private func copy(_ object: StoredObject, to file: Int32, named path: String)
+        throws(ClusterError)
+    {
+        var offset = 0
+        while offset < object.size {
+            let piece = try Self.mappingBucketErrors { () throws(BucketError) in
+                try self.bucket.read(object, from: offset)
+            }
+            guard Files.write(piece, to: file) else { throw ImportInput.failure("write", path) }
+            offset += piece.count
+        }
+    }
+}

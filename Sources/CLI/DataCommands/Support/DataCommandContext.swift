@@ -1,0 +1,215 @@
+import CommandKit
+import ControlAPI
+import Glibc
+import HTTP
+import HTTPClient
+import JSON
+import PartiQL
+import Topology
+import UserText
+
+/// A data command's arguments, output and connection to a running cluster.
+///
+/// It calls regions like any client, and the supervisor for anything outside DynamoDB's API.
+struct DataCommandContext {
+    /// A region's error response, or the lack of a response.
+    struct RequestError: Error {
+        /// The exception's name; empty if there was no response.
+        var name = ""
+        var message: String
+    }
+
+    /// A table as one region describes it.
+    struct Table {
+        var region: String
+        var json: JSONValue
+
+        var name: String { self.json.text("TableName") }
+        var regions: [String] {
+            let replicas = self.json.list("Replicas").map { $0.text("RegionName") }
+            return [self.region] + replicas.filter { $0 != self.region }
+        }
+    }
+
+    let command: ParsedCommand
+    let reporter: CommandReporter
+    let cluster: ClusterState
+
+    init(_ command: ParsedCommand, _ reporter: CommandReporter) throws(ClusterError) {
+        self.command = command
+        self.reporter = reporter
+        self.cluster = try ClusterDirectory.running(named: command.value("--cluster"))
+        try self.check(regions: command.values("--region"))
+    }
+
+    var regions: [String] { self.cluster.regions.map(\.name) }
+
+    func check(regions: [String]) throws(ClusterError) {
+        guard let name = regions.first(where: { !self.regions.contains($0) }) else { return }
+        let known = self.regions.joined(separator: ", ")
+        throw ClusterError("there is no region \(name)", hint: "Regions are \(known).")
+    }
+
+    /// A command for the same cluster, to be copied.
+    func commandLine(_ arguments: String...) -> String {
+        (["atoll"] + arguments).map(Escape.shell).joined(separator: " ") + self.command.clusterOption
+    }
+
+    /// The command that shows a table's items.
+    func selectCommand(for table: String, in region: String) -> String {
+        self.commandLine("sql", "SELECT * FROM " + StatementText.quoted(table))
+            + (region == self.regions.first ? "" : " --region " + region)
+    }
+
+    // MARK: Regions
+
+    func send(
+        _ operation: String,
+        _ body: JSONValue,
+        in region: String,
+        timeout milliseconds: Int = 60_000
+    ) -> Result<JSONValue, RequestError> {
+        let port = self.cluster.regions.first { $0.name == region }?.port ?? 0
+        let request = HTTPRequestBuilder.dynamoDB(operation, host: "127.0.0.1:\(port)")
+            .bytes(body: body.serialized())
+        guard let response = try? BlockingConnection(port: port).exchange(request, timeoutMilliseconds: milliseconds)
+        else {
+            return .failure(RequestError(message: "\(region) did not respond to \(operation)"))
+        }
+        guard response.status != 200 else { return .success(response.json) }
+        let name = response.json.errorName ?? "\(response.status)"
+        let message = response.json.errorMessage ?? ""
+        return .failure(
+            RequestError(name: name, message: "\(region) rejected \(operation): \(message)")
+        )
+    }
+
+    /// Sends a request and throws on failure; `hints` maps exception names to advice.
+    @discardableResult func call(
+        _ operation: String,
+        _ body: JSONValue,
+        in region: String,
+        hints: [String: String] = [:]
+    ) throws(ClusterError) -> JSONValue {
+        try self.send(operation, body, in: region).mapError { failure in
+            let silent =
+                "The request may still complete; see \(self.commandLine("backups")), "
+                + "\(self.commandLine("status"))."
+            return ClusterError(
+                failure.message,
+                hint: hints[failure.name] ?? (failure.name.isEmpty ? silent : "")
+            )
+        }.get()
+    }
+
+    func isServing(_ region: String) -> Bool {
+        (try? self.send("ListTables", ["Limit": 1], in: region, timeout: 10_000).get()) != nil
+    }
+
+    /// Describes a table; nil if it does not exist in the region.
+    func describe(_ name: String, in region: String) throws(ClusterError) -> Table? {
+        let body: JSONValue = ["TableName": .string(name)]
+        switch self.send("DescribeTable", body, in: region, timeout: 10_000) {
+        case .success(let json): return Table(region: region, json: json["Table"] ?? .null)
+        case .failure(let failure) where failure.name == "ResourceNotFoundException": return nil
+        case .failure(let failure):
+            let isOfRequest = failure.name == "ValidationException"
+            throw ClusterError(
+                failure.message,
+                hint: isOfRequest ? "" : "See why: \(self.commandLine("status"))"
+            )
+        }
+    }
+
+    /// Describes a table in the `--region`, or else in the first available region that has it.
+    func table(_ name: String) throws(ClusterError) -> Table {
+        try self.table(name, among: self.command.value("--region").map { [$0] } ?? self.regions)
+    }
+
+    func table(_ name: String, among regions: [String]) throws(ClusterError) -> Table {
+        var firstError: ClusterError?
+        for region in regions {
+            try Interrupt.check()
+            do {
+                if let table = try self.describe(name, in: region) { return table }
+            } catch {
+                firstError = firstError ?? error
+            }
+        }
+        if let firstError { throw firstError }
+        var names: [String] = []
+        for region in regions {
+            var request: JSONValue = [:]
+            repeat {
+                let page = try? self.send("ListTables", request, in: region).get()
+                names += page?.texts("TableNames") ?? []
+                request["ExclusiveStartTableName"] = page?["LastEvaluatedTableName"]
+            } while request != [:]
+        }
+        let near = Suggestion.nearest(to: name, among: names).map { "Did you mean \"\($0)\"? " }
+        throw ClusterError(
+            "there is no table \(name)" + (regions.count == 1 ? " in \(regions[0])" : ""),
+            hint: (near ?? "") + "\(self.commandLine("status")) lists them."
+        )
+    }
+
+    // MARK: The supervisor
+
+    /// Returns the PITR windows, backups and jobs.
+    func backupList(table: String? = nil, region: String? = nil) throws(ClusterError) -> BackupList {
+        try ControlClient(cluster: self.cluster)
+            .call(SupervisorAPI.backups, .init { ($0.table, $0.region) = (table, region) }).value
+    }
+
+    /// Polls until there is a result; nil after Ctrl-C.
+    func wait<Found>(
+        _ check: () throws(ClusterError) -> Found?
+    ) throws(ClusterError) -> Found? {
+        var pause: Int32 = 10
+        while true {
+            if let found = try check() { return found }
+            guard !Interrupt.wasReceived else { return nil }
+            poll(nil, 0, pause)
+            pause = min(pause + 10, 200)
+        }
+    }
+
+    /// Shows a job's progress until it succeeds or fails; nil after Ctrl-C.
+    func followJob(_ arn: String, activity doing: String) throws(ClusterError) -> BackupList.Job? {
+        let stopwatch = Stopwatch()
+        return try self.wait { () throws(ClusterError) in
+            guard let job = try self.backupList().jobs.last(where: { $0.arn == arn })
+            else {
+                throw ClusterError(
+                    "the supervisor has no record of \(arn)",
+                    hint: "List the jobs: \(self.commandLine("backups"))"
+                )
+            }
+            guard job.isInFlight else { return job }
+            let items = job.progress?["items"]?.int ?? 0
+            self.reporter.showProgress("\(doing): \(job.progressText), \(stopwatch.text(items))")
+            return nil
+        }
+    }
+
+    /// Shows a job's progress, and throws unless it succeeds.
+    func awaitJobSuccess(_ arn: String, activity doing: String) throws(ClusterError) -> BackupList.Job {
+        guard let job = try self.followJob(arn, activity: doing) else {
+            throw ClusterError(
+                "interrupted; the cluster continues \(doing)",
+                hint: "Check the result: \(self.commandLine("backups"))"
+            )
+        }
+        guard job.status == "done" else {
+            let backups = self.commandLine("backups")
+            throw ClusterError(
+                "\(doing) failed: \(job.failureText)",
+                hint: job.failure?.code == "Damaged"
+                    ? "An earlier restore time, another backup or another region may be "
+                        + "intact: \(backups)"
+                    : "For details: \(backups), \(self.commandLine("status"))"
+            )
+        }
+        return job
+    }
+}

@@ -1,0 +1,116 @@
+import AWSProtocols
+import CommandKit
+import ExperimentMetrics
+import FISService
+public import JSON
+import Primitives
+import TableTemplates
+import Topology
+import UserText
+
+/// An AWS FIS experiment template that a run executes on its cluster.
+public struct FISTemplateFile: Equatable, Sendable {
+    /// The input of `CreateExperimentTemplate`, without a client token.
+    public let request: JSONValue
+    let template: ExperimentTemplate
+    /// Where it is started; nil for the region that it names, or else the first.
+    var region: String?
+    /// The real duration of one template minute.
+    var minute: Nanoseconds
+
+    public static func == (lhs: FISTemplateFile, rhs: FISTemplateFile) -> Bool {
+        (lhs.request, lhs.region, lhs.minute) == (rhs.request, rhs.region, rhs.minute)
+    }
+
+    private static let limit = InputLimit("an FIS template", mebibytes: 1)
+
+    /// Reads the JSON of the AWS CLI, or a CloudFormation template whose stack is in `home`.
+    ///
+    /// Returns nil for any other file, and for one that cannot be read.
+    static func read(_ path: String, home: String?) throws(TopologyError) -> FISTemplateFile? {
+        guard let file = try? TextFile(path, limit: self.limit) else { return nil }
+        let found: JSONValue?
+        do {
+            found = try ExperimentTemplateReader.request(in: file, home: home ?? "us-east-1")
+        } catch {
+            throw TopologyError(error)
+        }
+        guard var request = found else { return nil }
+        // AWS's console scenarios leave the role empty, and Atoll never assumes it.
+        if request["roleArn"]?.string ?? "" == "" {
+            request["roleArn"] = .string("arn:aws:iam::\(OwnAccount.id):role/atoll")
+        }
+        do throws(ServiceFailure) {
+            let minute = try FISDurations.minuteLength(request["tags"]?[FISDurations.minuteTag]?.string)
+            return FISTemplateFile(request: request, template: try ExperimentTemplate(request), minute: minute)
+        } catch {
+            throw TopologyError(diagnostics: [TopologyDiagnostic(path: path, message: error.message)])
+        }
+    }
+
+    /// The template's duration if no action is skipped.
+    var duration: Nanoseconds { self.template.seconds * self.minute / 60 }
+
+    func step(at time: Nanoseconds, text: String) -> ExperimentPlan.Step {
+        ExperimentPlan.Step(at: time, text: text, action: .template(self), duration: self.duration)
+    }
+}
+
+extension ExperimentPlan {
+    private static let loadRate = 20
+
+    /// A whole experiment around a template; `regions` are those of a cluster that runs already.
+    static func fromTemplate(
+        _ file: FISTemplateFile,
+        at path: String,
+        regions: [String]?,
+        hasProgram: Bool
+    ) throws(TopologyError) -> ExperimentPlan {
+        let names = if let regions { regions } else { try self.regions(for: file) }
+        let text = PlanReader.topology(of: names)
+        var plan = ExperimentPlan(
+            name: PlanReader.name(of: path),
+            title: file.template.description,
+            directory: Files.currentDirectory,
+            topology: try Topology(yaml: text, path: path, defaultName: "experiment"),
+            topologyText: text
+        )
+        plan.steps = [file.step(at: .seconds(2), text: path)]
+        plan.expectations = [Expectation("lost = 0", MetricSelector(.lost), .equal, 0)]
+        if hasProgram {
+            plan.expectations = Self.defaultProgramExpectations
+        } else if regions == nil {
+            var load = LoadPlan(rates: names.map { ($0, self.loadRate) })
+            let tables = Set(file.template.tables).sorted()
+            load.table = tables.first ?? load.table
+            load.idleTables = Array(tables.dropFirst())
+            plan.traffic = .load(load)
+        }
+        return plan
+    }
+
+    /// Returns the template's home region, those that it names, and defaults up to at least two.
+    private static func regions(for file: FISTemplateFile) throws(TopologyError) -> [String] {
+        let usual = try Topology.load(nameOrPath: StartCommand.defaultTopology).regions.map(\.name)
+        let named = file.template.otherRegions
+        let own = file.region ?? file.template.region ?? usual.first { !named.contains($0) }
+        var regions: [String] = []
+        for region in [own ?? usual[0]] + named where !regions.contains(region) {
+            regions.append(region)
+        }
+        return regions + usual.filter { !regions.contains($0) }.prefix(max(0, 2 - regions.count))
+    }
+
+    /// Applies command-line options to every template; returns false if there is none.
+    mutating func setTemplates(region: String?, minute: Nanoseconds?) -> Bool {
+        var hasAny = false
+        for (index, step) in self.steps.enumerated() {
+            guard case .template(var file) = step.action else { continue }
+            file.region = region
+            file.minute = minute ?? file.minute
+            self.steps[index] = file.step(at: step.at, text: step.text)
+            hasAny = true
+        }
+        return hasAny
+    }
+}

@@ -1,0 +1,189 @@
+import CommandKit
+import ExperimentMetrics
+import JSON
+import Primitives
+
+/// One expectation with its measured value and its result.
+struct EvaluatedExpectation: Equatable, Sendable {
+    var text: String
+    /// The metric's name in the report; empty if the expectation is not about a metric.
+    var metric = ""
+    var measured: String
+    var limit: String
+    var limitValue: JSONValue = .null
+    /// The measured value as a number.
+    var value: JSONValue = .null
+    var result: ExpectationResult
+    /// The time of the first breach, on the history's clock.
+    var breachedAt: UInt64?
+    var reason: String?
+    /// The sentence that reports the failure; nil unless the expectation failed.
+    var failure: String?
+}
+
+/// The verdict of an experiment: PASS, FAIL or INCONCLUSIVE.
+struct ExperimentVerdict: Sendable {
+    var lines: [EvaluatedExpectation]
+    /// The reason that the run is inconclusive even if every expectation passes.
+    var inconclusiveReason: String?
+    /// The reason that even a failure is inconclusive; nil if the run went as planned.
+    private let invalidReason: String?
+
+    init(_ plan: ExperimentPlan, _ events: RunEvents, _ measures: RunMeasurements) {
+        self.lines = plan.expectations.map { Self.evaluate($0, measures) }
+        let time = plan.time
+        if time != .real, case .known(let span) = measures.reading(of: MetricSelector(.tookEffect)) {
+            for index in self.lines.indices
+            where self.lines[index].metric == ExperimentMetric.tookEffect.rawValue {
+                self.lines[index].reason = "\(DisplayFormat.duration(span / time.factor)) at \(time.text)"
+            }
+        }
+        if let end = events.programEnd, end != .stopped, end != .status(0) {
+            let ended = events.programEndedAt
+            self.lines.append(
+                Self.failure(of: "the program", expected: "succeeds", measured: end.text, limit: "exit 0", at: ended)
+            )
+        }
+        self.lines += events.steps.compactMap { step in
+            step.finding.map {
+                Self.failure(of: "the template", expected: "completes", measured: $0, limit: "completed", at: step.endedAt)
+            }
+        }
+        self.inconclusiveReason = Self.inconclusiveReason(plan, events, measures)
+        self.invalidReason =
+            events.isClusterGone
+            ? "the cluster stopped during the run"
+            : ScheduleCheck(outages: measures.outages).firstMiss(among: events.steps)
+    }
+
+    /// The overall result; in a valid run, a failure overrides missing evidence.
+    var result: ExpectationResult {
+        if let invalidity = self.invalidReason { return .inconclusive(invalidity) }
+        if self.lines.contains(where: { $0.result == .failed }) { return .failed }
+        if let doubt = self.inconclusiveReason { return .inconclusive(doubt) }
+        if self.lines.isEmpty {
+            return .inconclusive("no expectations were set; the metrics are below")
+        }
+        for line in self.lines {
+            if case .inconclusive(let why) = line.result { return .inconclusive("\(line.text): \(why)") }
+        }
+        return .passed
+    }
+
+    /// The explanation of the result, in one sentence.
+    var reason: String {
+        switch self.result {
+        case .passed:
+            return self.lines.count == 1
+                ? "the expectation was met" : "all \(self.lines.count) expectations met"
+        case .inconclusive(let why): return why
+        case .failed:
+            return FailureText.summary(self.lines.compactMap(\.failure), of: self.lines.count)
+        }
+    }
+
+    // MARK: Lines
+
+    private static func evaluate(_ expectation: Expectation, _ measures: RunMeasurements) -> EvaluatedExpectation {
+        let subject = expectation.subject
+        let reading = measures.reading(of: subject)
+        let result = expectation.result(of: reading)
+        var reason: String?
+        switch (result, reading) {
+        case (.inconclusive(let why), _): reason = why
+        case (.failed, _): reason = reading.caveat
+        case (.passed, .between): reason = "even if every pause was an outage"
+        default: break
+        }
+        if result != .passed, self.passesOverall(expectation, measures) {
+            reason =
+                "other regions kept serving; if the program fails over, use rto or "
+                + "unavailable overall"
+        }
+        let measured = RunMetricFormat.text(reading, subject.unit)
+        let limit = RunMetricFormat.text(expectation.limit, subject.unit)
+        var failure = FailureText.sentence(
+            expectation.text,
+            expectation.relation,
+            measured: measured,
+            limit: limit
+        )
+        if case .never(_, let why) = reading { failure += ": \(why)" }
+        return EvaluatedExpectation(
+            text: expectation.text,
+            metric: subject.metric.rawValue,
+            measured: measured,
+            limit: limit,
+            limitValue: RunMetricFormat.number(expectation.limit, subject.unit),
+            value: reading.value.map { RunMetricFormat.number($0, subject.unit) } ?? .null,
+            result: result,
+            breachedAt: result == .failed ? measures.firstBreach(of: expectation) : nil,
+            reason: reason,
+            failure: result == .failed ? failure : nil
+        )
+    }
+
+    /// Whether a regional downtime limit would pass for a program that fails over.
+    private static func passesOverall(_ expectation: Expectation, _ measures: RunMeasurements) -> Bool {
+        guard expectation.subject == MetricSelector(.unavailable),
+            [.below, .atMost].contains(expectation.relation)
+        else { return false }
+        let reading = measures.reading(of: MetricSelector(.unavailable, isOverall: true))
+        return expectation.result(of: reading) == .passed
+    }
+
+    /// Describes the failure of a program or template, as opposed to a metric.
+    private static func failure(
+        of actor: String,
+        expected: String,
+        measured: String,
+        limit: String,
+        at time: UInt64?
+    )
+        -> EvaluatedExpectation
+    {
+        EvaluatedExpectation(
+            text: "\(actor) \(expected)",
+            measured: measured,
+            limit: limit,
+            result: .failed,
+            breachedAt: time,
+            failure: "\(actor) failed (\(measured))"
+        )
+    }
+
+    /// Returns why the run's metrics cannot support a pass, if there is a reason.
+    private static func inconclusiveReason(
+        _ plan: ExperimentPlan,
+        _ events: RunEvents,
+        _ measures: RunMeasurements
+    ) -> String? {
+        if events.isInterrupted { return "the run was interrupted" }
+        if let problem = events.probeProblem { return problem }
+        if events.isCutShort {
+            return "the program was stopped before it finished, so its result is unknown"
+        }
+        if let silence = measures.inconclusiveReason { return silence }
+        let missed = events.steps.filter { $0.begunAt == nil && $0.problem == nil }
+        if let first = missed.first {
+            let region = "(the busiest region)"
+            let text = ExperimentPlan.substituting(busiest: region, in: first.step.text)
+            return
+                "the program ended before \"\(text)\" was due; run it for longer, or "
+                + "use an experiment with earlier steps"
+        }
+        // A region that lost all its data cannot be expected to match the others.
+        if let difference = events.difference, measures.wipes.isEmpty { return difference }
+        if let failed = events.steps.first(where: { $0.problem != nil }) {
+            return "\"\(failed.step.text)\" failed: \(failed.problem ?? "")"
+        }
+        // A fault that has held or hit a request has certainly met the program.
+        let lastFault = events.steps.last {
+            $0.step.isFault && $0.step.barrier == nil && !$0.step.selectsRequests
+        }?.begunAt
+        if let ended = events.programEndedAt, let lastFault, ended < lastFault + 1_000_000_000 {
+            return "the program ended within 1 s of the last fault's start"
+        }
+        return nil
+    }
+}

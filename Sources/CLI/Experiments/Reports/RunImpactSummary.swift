@@ -1,0 +1,184 @@
+import CommandKit
+import ExperimentMetrics
+import History
+import JSON
+import Primitives
+import Topology
+
+/// The members of a report that tell what was done, what it cost, and in which phase.
+struct RunImpactSummary {
+    private let report: ReportBuilder
+    private let measures: RunMeasurements
+    let phases: [Phase]
+
+    private static let periodsMax = 200
+
+    init(_ report: ReportBuilder) {
+        self.report = report
+        self.measures = report.measures
+        self.phases = report.measures.phases()
+    }
+
+    var json: JSONValue {
+        let (plan, text) = (self.report.plan, { (text: String?) in text.map(JSONValue.string) })
+        let model = self.report.events.replication ?? ReplicationModel(plan.topology.replication)
+        return [
+            "summary": text(self.summary) ?? .null, "lossSummary": text(self.lossSummary) ?? .null,
+            "replication": model.json(isStrong: plan.isStrong),
+            "phases": .array(self.phases.map(self.phase)), "downtime": .array(self.downtime),
+            "probe": plan.probe.map(self.probe) ?? .null,
+            "notes": .array((self.measures.recoveryNotes + self.failbackNotes).map { .string($0) }),
+        ]
+    }
+
+    // MARK: Sentences
+
+    /// Such as `us-east-1 was down (silent) for 12.0 s, which cost 1.2 s without service and …`.
+    private var summary: String? {
+        self.action.map { "\($0), which cost \(self.downtimeCost) and \(self.lossCost)." }
+    }
+
+    private var failbackNotes: [String] {
+        guard let healedAt = self.measures.healedAt, self.measures.failbackTime == nil,
+            self.measures.attempts.contains(where: { $0.start > healedAt && $0.outcome == .served })
+        else { return [] }
+        return ["Clients did not return to the failed region, so this run tested no failback."]
+    }
+
+    private var action: String? {
+        let outages = self.measures.outages
+        let regional = outages.filter { $0.text.hasPrefix("region-down ") }
+        guard let first = outages.first else { return nil }
+        if regional.count == 1 {
+            let others = DisplayFormat.count(outages.count - 1, "other fault")
+            return self.regionAction(regional[0]) + (outages.count > 1 ? " among \(others)" : "")
+        }
+        let length = DisplayFormat.duration(self.measures.faultSpan.length)
+        guard outages.count > 1 else {
+            // The text of a simulated fault is that of its step.
+            let title = first.text.split(separator: " --for").first ?? ""
+            return "The fault \"\(title)\" lasted \(length)"
+        }
+        let regions = self.measures.names.regions.filter { region in
+            outages.contains { $0.text.contains(region) }
+        }
+        let target = regions.isEmpty ? "the cluster" : NameList.text(regions, max: 3)
+        return "\(outages.count) faults hit \(target) within \(length)"
+    }
+
+    private func regionAction(_ outage: Outage) -> String {
+        let words = outage.text.split { $0 == " " || $0 == "," }.map(String.init)
+        let region =
+            words.dropFirst().first { self.measures.names.regions.contains($0) } ?? words[1]
+        if outage.until == nil, self.measures.observation.lostRegions.contains(region) {
+            return "\(region) was lost for good"
+        }
+        let length = Span(outage.from, outage.until ?? self.measures.watchedSpan.until).length
+        let shape = words.first { ["silent", "cut", "refuse", "errors", "slow"].contains($0) }
+        let state = shape == "slow" ? "slow" : "down" + (shape.map { " (\($0))" } ?? "")
+        return "\(region) was \(state) for \(outage.until == nil ? "at least " : "")"
+            + DisplayFormat.duration(length)
+    }
+
+    private var downtimeCost: String {
+        let text = { (value: UInt64) in RunMetricFormat.text(value, .time) }
+        switch self.measures.reading(of: MetricSelector(.rto)) {
+        case .known(0): return "no downtime"
+        case .known(let longest):
+            let total = self.phases.map(\.downtime).reduce(0, +)
+            guard total > longest + longest / 10 else { return "\(text(longest)) without service" }
+            return "\(text(total)) without service (at most \(text(longest)) at a time)"
+        case .between(let low, let high, _): return "\(text(low)) to \(text(high)) without service"
+        case .never: return "an outage that never ended"
+        case .atLeast(0, _), .unknown: return "an unknown downtime"
+        case .atLeast(let low, _): return "at least \(text(low)) without service"
+        }
+    }
+
+    private var lossCost: String {
+        let reading = self.measures.reading(of: MetricSelector(.lost))
+        guard reading != .known(0) else { return "no lost writes" }
+        let hasWritten = self.measures.attempts.contains { !$0.kind.isRead }
+        guard hasWritten || reading.value ?? 0 > 0 else { return "no writes (none was sent)" }
+        guard let count = reading.value, count > 0 else {
+            return "an unknown number of lost writes"
+        }
+        return (reading.caveat == nil ? "" : "at least ") + DisplayFormat.count(Int(count), "lost write")
+    }
+
+    /// Relates the one count of lost writes to the number of conflicts; nil if both are zero.
+    private var lossSummary: String? {
+        let count = { Int(self.measures.reading(of: MetricSelector($0)).value ?? 0) }
+        let (lost, overwritten, conflicts) = (count(.lost), count(.overwritten), count(.conflicts))
+        let pairs = DisplayFormat.count(conflicts, "conflict")
+        guard lost > 0 else {
+            return conflicts == 0
+                ? nil
+                : "\(pairs) lost no acknowledged write: the losing versions were never "
+                    + "acknowledged, or had been replaced."
+        }
+        let parts = [
+            (overwritten, conflicts > 0 ? "overwritten in \(pairs)" : "overwritten"),
+            (lost - overwritten, "missing without a conflict"),
+        ].filter { $0.0 > 0 }
+        let causes = parts.map { parts.count == 1 ? $1 : "\($0) \($1)" }.joined(separator: ", ")
+        let relation =
+            overwritten == conflicts || conflicts == 0
+            ? ""
+            : overwritten > conflicts
+                ? " A losing version takes with it the earlier updates that it was built on."
+                : " A conflict is a pair of concurrent versions; it loses no write if the losing "
+                    + "version was replaced anyway, or lost to another version too."
+        return "\(DisplayFormat.count(lost, "acknowledged write")) lost: \(causes).\(relation)"
+    }
+
+    // MARK: Tables
+
+    private func phase(_ phase: Phase) -> JSONValue {
+        let cell = { (reading: MetricReading, unit: ExperimentMetric.Unit) -> JSONValue in
+            [
+                "text": .string(RunMetricFormat.text(reading, unit)),
+                "value": reading.value.map { RunMetricFormat.number($0, unit) } ?? .null,
+            ]
+        }
+        let rto = self.measures.reading(of: MetricSelector(.rto))
+        let downtime: MetricReading =
+            rto.value == nil
+            ? rto
+            : rto.caveat == nil || phase.name == .before
+                ? .known(phase.downtime) : .atLeast(phase.downtime, "")
+        return [
+            "name": .string(phase.name.rawValue), "from": self.report.time(phase.span.from),
+            "until": self.report.time(phase.span.until), "requests": .integer(phase.requests),
+            "failed": .integer(phase.failed), "downtime": cell(downtime, .time),
+            "p50": cell(phase.medianLatency, .time), "p99": cell(phase.latency99, .time),
+            "lost": cell(phase.lost, .count), "conflicts": cell(phase.conflicts, .count),
+        ]
+    }
+
+    /// The longest periods of downtime, in the order of their starts.
+    private var downtime: [JSONValue] {
+        let periods = self.measures.downtimes().flatMap { downtime in
+            downtime.periods.map { (source: downtime.source, span: $0) }
+        }
+        let longest = periods.sorted { $0.span.length > $1.span.length }.prefix(Self.periodsMax)
+        return longest.sorted { $0.span.from < $1.span.from }.map { source, span in
+            [
+                "of": .string(source.rawValue), "from": self.report.time(span.from),
+                "until": self.report.time(span.until),
+            ]
+        }
+    }
+
+    private func probe(_ plan: ProbePlan) -> JSONValue {
+        let failures = self.report.events.probeFailures.sorted {
+            ($1.value, $0.key) < ($0.value, $1.key)
+        }
+        return [
+            "target": .string(plan.text), "rate": .integer(plan.callsPerSecond),
+            "timeout": RunMetricFormat.seconds(Int64(plan.timeout)),
+            "calls": .integer(self.measures.observation.probe?.count ?? 0),
+            "failures": .array(failures.map { ["cause": .string($0), "count": .integer($1)] }),
+        ]
+    }
+}

@@ -1,0 +1,85 @@
+import CommandKit
+import JSON
+import UserText
+
+/// Renders a ``RunImpactSummary`` for a terminal; reports of earlier releases have none.
+struct RunImpactView {
+    let json: JSONValue
+    let style: TextStyle
+
+    private static let lossesMax = 3
+
+    /// The summary, the phases and the probe; of the worst run in a series.
+    var text: String {
+        guard let summary = self.json["summary"]?.string else { return self.summariesOfKinds }
+        let run = self.json["shownRun"]?.string.map { $0.hasPrefix("run ") ? $0 : "seed \($0)" }
+        let notes = self.json.list("notes").map { self.line($0.string ?? "") }
+        return "\n" + self.line((run.map { "In \($0): " } ?? "") + summary) + self.phases
+            + self.probe + notes.joined()
+    }
+
+    private var summariesOfKinds: String {
+        self.json.list("kinds").compactMap { report in
+            let kind = report["consistency"]?["kind"]?.string ?? ""
+            return report["summary"]?.string.map { self.line("\(kind): \($0)") }
+        }.joined()
+    }
+
+    private func line(_ text: String) -> String { "  " + Escape.terminal(text, max: 400) + "\n" }
+
+    private var phases: String {
+        let metrics = ["downtime", "p50", "p99", "lost", "conflicts"]
+        let requests = self.json["probe"]?["target"] == nil ? "requests" : "probes"
+        var table = ReportTable(
+            indent: 4,
+            headings: ["phase", "from", requests, "failed"] + metrics,
+            shrinking: [.drop("p50"), .drop("failed"), .drop(requests)]
+        )
+        for phase in self.json.list("phases") {
+            let from = ReportView.truncatedToTenths(phase["from"]?.numberText ?? "0")
+            let counts = ["requests", "failed"].map { phase[$0]?.numberText ?? "" }
+            let texts = ["\(from) s"] + counts + metrics.map { phase[$0]?["text"]?.string ?? "" }
+            table.addRow([.plain(phase["name"]?.string ?? "")] + texts.map { .number($0) })
+        }
+        return table.rendered(self.style)
+    }
+
+    private var probe: String {
+        guard let probe = self.json["probe"], let target = probe["target"]?.string else {
+            return ""
+        }
+        let failures = probe.list("failures").map {
+            "\($0["count"]?.numberText ?? "") × \($0["cause"]?.string ?? "")"
+        }
+        let result = failures.isEmpty ? "no failures" : NameList.text(failures, max: 3)
+        return self.line("probe \(Escape.terminal(target, max: 80)): \(result)")
+    }
+
+    /// The count of lost writes, and the values of the first few.
+    var losses: String {
+        guard let summary = self.json["lossSummary"]?.string else { return "" }
+        let known = self.json["writes"]?.list("listed").filter { $0["value"]?.string != nil } ?? []
+        var table = ReportTable(
+            indent: 4,
+            headings: ["key", "phase", "lost value", "winning value"],
+            shrinking: [.shorten("winning value", to: 24), .shorten("lost value", to: 24)]
+        )
+        for write in known.prefix(Self.lossesMax) {
+            let none = write["fate"] == "overwritten" ? "unknown" : "none"
+            table.addRow(
+                ["key", "phase", "value", "winningValue"].map {
+                    .plain(Escape.terminal(write[$0]?.string ?? none, max: 60))
+                }
+            )
+        }
+        return self.line(summary) + (known.isEmpty ? "" : table.rendered(self.style))
+    }
+
+    var replication: String {
+        guard let model = self.json["replication"], let text = model["text"]?.string else {
+            return ""
+        }
+        let warning = model["warning"]?.string.map { self.style.yellow("  " + $0) + "\n" }
+        return self.line("replication: \(text)") + (warning ?? "")
+    }
+}

@@ -1,0 +1,94 @@
+import ExperimentMetrics
+import History
+import JSON
+
+/// All metrics of a run, each with its value from the previous run.
+struct RunMetricList {
+    let measures: RunMeasurements
+    /// The report of the run before.
+    let previous: JSONValue?
+    /// Whether to include the cross-region consistency metrics, which are slow to compute.
+    let hasConsistency: Bool
+
+    private struct Entry {
+        var subject: MetricSelector
+        var scope: String?
+    }
+
+    /// These rows come last so that programs find the other rows at their released positions.
+    private static let last: [ExperimentMetric] = [.rpo, .rto, .degraded, .errorWindow]
+
+    var rows: [JSONValue] { self.entries.map(self.row) }
+
+    private var entries: [Entry] {
+        var entries: [Entry] = []
+        for metric in ExperimentMetric.allCases where !([.latency, .alarm] + Self.last).contains(metric) {
+            if metric.isConsistencyMetric, !self.hasConsistency { continue }
+            // Most experiments have no such steps, and no cache.
+            let isRare = metric.isTableMetric || metric.isCacheMetric
+            if isRare, self.measures.reading(of: MetricSelector(metric)).value == nil {
+                continue
+            }
+            if metric.isFailoverMetric, self.measures.routes == nil { continue }
+            entries += Self.entries(of: metric)
+        }
+        for region in self.measures.names.regions {
+            for kind in RequestKind.allCases {
+                let isUsed = self.measures.attempts.contains {
+                    $0.kind == kind && self.measures.names.regions[Int($0.region)] == region
+                }
+                guard isUsed else { continue }
+                let subject = MetricSelector(.latency, region: region, kind: kind)
+                entries.append(Entry(subject: subject, scope: "p99 \(kind.name) \(region)"))
+            }
+        }
+        for name in self.measures.alarms.keys.sorted() {
+            var subject = MetricSelector(.alarm)
+            subject.alarm = name
+            entries.append(Entry(subject: subject, scope: name))
+        }
+        entries += Self.last.flatMap(Self.entries(of:))
+        guard self.measures.observation.probe != nil else { return entries }
+        return entries + [Entry(subject: MetricSelector(.latency), scope: "p99 probe")]
+    }
+
+    private static func entries(of metric: ExperimentMetric) -> [Entry] {
+        metric.units.map { unit in
+            let scope = metric == .lag ? "p99" : metric.units.count > 1 ? self.name(unit) : nil
+            return Entry(subject: MetricSelector(metric, unit: unit), scope: scope)
+        }
+    }
+
+    private static func name(_ unit: ExperimentMetric.Unit) -> String { unit == .time ? "by time" : "writes" }
+
+    private static func probeDefinition(_ metric: ExperimentMetric) -> String {
+        switch metric {
+        case .rto:
+            "recovery time: the longest period in which no more than half of the probe's calls "
+                + "succeeded"
+        case .availability:
+            "share of the probe's calls that succeeded, during faults and for 2 s afterwards"
+        default: "time from the start of a probe's call until its response"
+        }
+    }
+
+    private func row(_ entry: Entry) -> JSONValue {
+        let subject = entry.subject
+        let reading = self.measures.reading(of: subject)
+        let name: JSONValue = .string(subject.metric.rawValue)
+        let scope: JSONValue = entry.scope.map { .string($0) } ?? .null
+        let former = self.previous?.list("figures").first {
+            $0["name"] == name && $0["scope"] == scope
+        }
+        let isProbe = self.measures.isFromProbe(subject)
+        let definition = isProbe ? Self.probeDefinition(subject.metric) : subject.metric.definition
+        return [
+            "name": name, "scope": scope, "text": .string(RunMetricFormat.text(reading, subject.unit)),
+            "value": reading.value.map { RunMetricFormat.number($0, subject.unit) } ?? .null,
+            "unit": .string(RunMetricFormat.unitName(subject.unit)),
+            "why": reading.caveat.map { .string($0) } ?? .null,
+            "definition": .string(definition), "previous": former?["text"] ?? .null,
+            "previousValue": former?["value"] ?? .null,
+        ]
+    }
+}

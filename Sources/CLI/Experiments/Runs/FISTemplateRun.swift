@@ -1,0 +1,228 @@
+import CommandKit
+import ControlAPI
+import EventLoop
+import FISService
+import JSON
+import Primitives
+import TemporaryClusters
+
+/// Runs a template on a run's cluster through the FIS API.
+@MainLoop final class FISTemplateRun {
+    /// The result of running the template.
+    struct Outcome {
+        /// The stop condition or assertion that the program under test triggered.
+        var finding: String?
+        /// The reason that the template did not execute as written.
+        var problem: String?
+    }
+
+    private let file: FISTemplateFile
+    private let cluster: RunCluster
+    private let progress: RunProgress
+    private let loop: EventLoop
+    private let region: String
+    /// The final status of each action that has been logged.
+    private var finalStatuses: [String: FISStatus] = [:]
+    private var faultCount = 0
+    private var skipped: String?
+    private var isStopRequested = false
+
+    /// The time that a new alarm with a one-minute period needs to reach a state.
+    private static let alarmTimeout: Nanoseconds = .seconds(90)
+
+    init(_ file: FISTemplateFile, _ cluster: RunCluster, _ progress: RunProgress, on loop: EventLoop) {
+        self.file = file
+        self.cluster = cluster
+        self.progress = progress
+        self.loop = loop
+        self.region = file.region ?? file.template.region ?? cluster.state.regions[0].name
+    }
+
+    /// Requests a stop; ``run(onFault:)`` returns once the experiment has stopped.
+    func stop() { self.isStopRequested = true }
+
+    /// Runs the template, calling `onFault` once per fault with its action's name.
+    func run(onFault: (String, ActionFault) -> Void) async throws(ClusterError) -> Outcome {
+        guard self.cluster.state.regions.contains(where: { $0.name == self.region }) else {
+            throw ClusterError("the cluster has no region \(self.region)", hint: "")
+        }
+        var request = self.file.request
+        if self.cluster.isOwn {
+            try await self.tagTables()
+            request["stopConditions"] = try await self.stopConditions()
+        }
+        guard !self.isStopRequested else {
+            return Outcome(problem: "the template was stopped before it started")
+        }
+        let token = JSONValue.string("atoll-run-\(self.loop.now)")
+        request["clientToken"] = token
+        let made = try await self.callFIS("POST", "/experimentTemplates", request)
+        let template = made["experimentTemplate"]?["id"]?.string ?? ""
+        let minute = JSONValue.string("\(self.file.minute / 1_000_000)ms")
+        let order: JSONValue = [
+            "clientToken": token, "experimentTemplateId": .string(template),
+            "tags": .object([.init(FISDurations.minuteTag, minute)]),
+        ]
+        let id: String
+        do throws(ClusterError) {
+            id =
+                try await self.callFIS("POST", "/experiments", order)["experiment"]?["id"]?.string ?? ""
+        } catch {
+            _ = try? await self.callFIS("DELETE", "/experimentTemplates/\(template)")
+            throw error
+        }
+        // The experiment has its own copy.
+        _ = try? await self.callFIS("DELETE", "/experimentTemplates/\(template)")
+        let hint = self.file.duration > .seconds(120) ? "; to shorten it: --minute 2s" : ""
+        let length = DisplayFormat.duration(self.file.duration)
+        self.progress.log("experiment \(id) in \(self.region) takes \(length)\(hint)")
+        return try await self.follow(id, onFault)
+    }
+
+    private func callFIS(
+        _ method: String,
+        _ path: String,
+        _ body: JSONValue? = nil
+    ) async throws(ClusterError) -> JSONValue {
+        try await self.cluster.call("fis", in: self.region, method, path, body)
+    }
+
+    // MARK: Preparing a new cluster
+
+    /// Adds the tags that the template targets, which normally come from a deployment.
+    private func tagTables() async throws(ClusterError) {
+        guard !self.file.template.tableTags.isEmpty else { return }
+        let client = TableClient(self.cluster.state, on: self.loop)
+        var tables: [(name: String, arn: JSONValue, tags: [JSONValue])] = []
+        var (names, request): ([String], JSONValue) = ([], [:])
+        repeat {
+            let page = try await client.call("ListTables", request, in: self.region)
+            names += page.texts("TableNames")
+            request["ExclusiveStartTableName"] = page["LastEvaluatedTableName"]
+        } while request != [:]
+        for name in names {
+            let table = try await client.describe(name, in: self.region)
+            guard table?.list("Replicas").isEmpty == false, let arn = table?["TableArn"] else {
+                continue
+            }
+            let page = try await client.call(
+                "ListTagsOfResource",
+                ["ResourceArn": arn],
+                in: self.region
+            )
+            tables.append((name, arn, page.list("Tags")))
+        }
+        for wanted in self.file.template.tableTags {
+            let tags = wanted.map { tag -> JSONValue in
+                ["Key": .string(tag.key), "Value": .string(tag.value)]
+            }
+            guard !tables.contains(where: { tags.allSatisfy($0.tags.contains) }) else { continue }
+            for table in tables {
+                let order: JSONValue = ["ResourceArn": table.arn, "Tags": .array(tags)]
+                _ = try await client.call("TagResource", order, in: self.region)
+                let text = wanted.map(\.text).joined(separator: ", ")
+                self.progress.log("no table had the tag \(text): tagging \(table.name)")
+            }
+        }
+    }
+
+    /// Returns the stop conditions whose alarms exist, after waiting for those to have data.
+    private func stopConditions() async throws(ClusterError) -> JSONValue {
+        var kept: [JSONValue] = []
+        let deadline = self.loop.now + Self.alarmTimeout
+        for arn in self.file.template.stopAlarms {
+            guard let state = try await self.state(of: arn) else {
+                self.progress.log("ignoring a stop condition: there is no alarm \(arn)")
+                continue
+            }
+            kept.append(["source": "aws:cloudwatch:alarm", "value": .string(arn)])
+            guard state == "INSUFFICIENT_DATA" else { continue }
+            self.progress.log("waiting until this alarm has data: \(arn)")
+            while self.loop.now < deadline, !self.isStopRequested, try await self.state(of: arn) == state
+            {
+                await self.loop.sleep(milliseconds: 200)
+            }
+        }
+        return kept.isEmpty ? [["source": "none"]] : .array(kept)
+    }
+
+    private func state(of arn: String) async throws(ClusterError) -> String? {
+        let region = ARNParts(arn)?.region ?? self.region
+        guard let name = ARNParts(arn)?.name,
+            self.cluster.state.regions.contains(where: { $0.name == region })
+        else { return nil }
+        let response = try await self.cluster.call(
+            "monitoring",
+            in: region,
+            "POST",
+            "/",
+            ["AlarmNames": [.string(name)], "AlarmTypes": ["MetricAlarm", "CompositeAlarm"]],
+            target: "GraniteServiceVersion20100801.DescribeAlarms"
+        )
+        let alarms = response.list("MetricAlarms") + response.list("CompositeAlarms")
+        return alarms.first?["StateValue"]?.string
+    }
+
+    // MARK: Following
+
+    private func follow(
+        _ id: String,
+        _ onFault: (String, ActionFault) -> Void
+    ) async throws(ClusterError) -> Outcome {
+        var hasStopped = false
+        var faults: Set<String> = []
+        while true {
+            let experiment = try await self.callFIS("GET", "/experiments/\(id)")["experiment"] ?? .null
+            for action in experiment["actions"]?.members ?? [] {
+                let fault = try? action.value["atollFault"]?.decoded(as: ActionFault.self)
+                if let fault, faults.insert(action.name).inserted {
+                    self.faultCount += 1
+                    onFault(action.name, fault)
+                }
+                self.logIfFinished(action)
+            }
+            if Self.status(of: experiment).isFinal { return self.outcome(of: experiment, hasStopped: hasStopped) }
+            if self.isStopRequested, !hasStopped {
+                // The request is rejected if the experiment has already ended.
+                hasStopped = (try? await self.callFIS("DELETE", "/experiments/\(id)")) != nil
+            }
+            await self.loop.sleep(milliseconds: 100)
+        }
+    }
+
+    private static func status(of json: JSONValue) -> FISStatus {
+        FISStatus(rawValue: json["state"]?["status"]?.string ?? "") ?? .failed
+    }
+
+    private func logIfFinished(_ action: JSONValue.Member) {
+        let status = Self.status(of: action.value)
+        guard status.isFinal, self.finalStatuses.updateValue(status, forKey: action.name) == nil else {
+            return
+        }
+        let reason = status == .skipped ? action.value["state"]?["reason"]?.string : nil
+        self.skipped = self.skipped ?? reason
+        self.progress.log("\(action.name): \(status.rawValue)" + (reason.map { ". \($0)" } ?? ""))
+    }
+
+    private func outcome(of experiment: JSONValue, hasStopped: Bool) -> Outcome {
+        let state = experiment["state"]
+        let reason = state?["reason"]?.string ?? ""
+        if reason == FISEndReason.halted { return Outcome(finding: "halted by a stop condition") }
+        if state?["error"]?["code"]?.string == FISEndReason.assertionFailed {
+            self.progress.log(reason)
+            return Outcome(finding: "failed by \(state?["error"]?["location"]?.string ?? "?")")
+        }
+        let status = Self.status(of: experiment)
+        if status == .stopped, hasStopped {
+            let isComplete = self.faultCount > 0 && !self.finalStatuses.values.contains(.cancelled)
+            return Outcome(
+                problem: isComplete ? nil : "the template was stopped before all actions had started"
+            )
+        }
+        guard status == .completed else { return Outcome(problem: reason) }
+        guard self.faultCount == 0 else { return Outcome() }
+        return Outcome(
+            problem: "the template injected no fault" + (self.skipped.map { ". \($0)" } ?? "")
+        )
+    }
+}

@@ -1,0 +1,251 @@
+import CommandKit
+import ControlAPI
+import EventLoop
+import FaultModel
+import JSON
+import Primitives
+import TemporaryClusters
+
+/// Executes the steps of a run and heals their faults.
+///
+/// It tracks the run's own faults and commands, so that on a shared cluster it waits for and ends
+/// only those.
+@MainLoop final class StepExecutor {
+    private let cluster: RunCluster
+    private let targets: FaultTargets
+    private let progress: RunProgress
+    private let runbook: Runbook
+    private let loop: EventLoop
+    private(set) var results: [StepResult]
+    private var programs: [ManagedProgram] = []
+    private var templates: [FISTemplateRun] = []
+    private var faults: [String] = []
+    /// The faults that take a region down permanently; they are not among ``faults``.
+    private var losses: [(id: String, region: String)] = []
+    /// The number of consecutive requests to which the cluster did not respond.
+    private var silentCount = 0
+    /// The reason that the cluster stopped responding, if it has.
+    private(set) var clusterFailure: String?
+
+    /// The generated load; nil if a program supplies the traffic.
+    var load: LoadGenerator?
+
+    private static let silentMax = 5
+    /// How long a fault that the run heals itself would outlast a run that is killed.
+    private static let graceMilliseconds: UInt64 = 10_000
+    nonisolated static let noLoadMessage =
+        "fail-over moves only the built-in load; use a run step to redirect a program"
+
+    init(
+        _ plan: ExperimentPlan,
+        _ cluster: RunCluster,
+        _ progress: RunProgress,
+        _ runbook: Runbook,
+        on loop: EventLoop
+    ) {
+        self.results = plan.steps.map { StepResult(step: $0) }
+        self.targets = FaultTargets(plan.topology)
+        self.cluster = cluster
+        self.progress = progress
+        self.runbook = runbook
+        self.loop = loop
+    }
+
+    /// Replaces the placeholder for the busiest region in a step.
+    func resolvePlaceholder(in index: Int, busiest: String) {
+        var step = self.results[index].step
+        guard var request = step.fault, case .regionDown(var outage) = request.spec,
+            outage.region == ExperimentPlan.busiest
+        else { return }
+        outage.region = busiest
+        request.spec = .regionDown(outage)
+        step.action = .fault(request)
+        step.text = ExperimentPlan.substituting(busiest: busiest, in: step.text)
+        self.results[index].step = step
+    }
+
+    /// Records why a step is not taken.
+    func skip(_ index: Int, because reason: String = "skipped: an earlier step failed") {
+        self.results[index].problem = reason
+    }
+
+    /// Executes one step; a fault is sent ahead, and the supervisor starts it at `due`.
+    ///
+    /// `start` runs a command of the file.
+    func execute(
+        _ index: Int,
+        due: Nanoseconds,
+        origin: Nanoseconds,
+        start: (String) throws(ClusterError) -> ManagedProgram
+    ) async {
+        let step = self.results[index].step
+        self.results[index].begunAt = max(due, self.loop.now)
+        if step.request != nil { self.results[index].step.at = due - min(due, origin) }
+        do throws(ClusterError) {
+            switch step.action {
+            case .fault(nil): preconditionFailure("a planned fault has a request")
+            case .fault(let request?): try await self.inject(request, index, due: due)
+            case .deliver(let request):
+                let count = try await self.cluster.call(SupervisorAPI.deliver, request).count
+                self.results[index].record(delivered: count)
+            case .run:
+                let program = try start(step.text)
+                self.programs.append(program)
+                let end = await program.waitForExit()
+                // A command that was stopped has not finished its work, even if it exits cleanly.
+                let result = program.wasSignalled ? .stopped : end
+                if result != .status(0) { self.results[index].problem = result.text }
+            case .template(let file):
+                let run = FISTemplateRun(file, self.cluster, self.progress, on: self.loop)
+                self.templates.append(run)
+                let outcome = try await run.run { self.record($1, of: $0, origin: origin) }
+                self.results[index].finding = outcome.finding
+                self.results[index].problem = outcome.problem
+            case .failOver(let from, let to):
+                guard let load = self.load else { throw ClusterError(Self.noLoadMessage, hint: "") }
+                try load.failOver(from: from, to: to)
+            case .route(let region, let isOn):
+                let request = RouteSwitch { ($0.region, $0.on) = (region, isOn) }
+                try await self.cluster.call(SupervisorAPI.switchRoute, request)
+            case .table(let work):
+                let start = self.loop.now
+                let outcome = try await self.runbook.execute(work, origin: origin)
+                self.results[index].outcome = outcome
+                self.progress.logOutcome(
+                    outcome,
+                    took: self.loop.now - start,
+                    at: self.loop.now - origin
+                )
+            }
+        } catch {
+            self.results[index].problem = error.message
+        }
+        self.results[index].endedAt = self.loop.now
+    }
+
+    private func inject(_ request: FaultRequest, _ index: Int, due: Nanoseconds)
+        async throws(ClusterError)
+    {
+        let step = self.results[index].step
+        var request = request
+        if step.barrier == nil { request.timing.atNs = due }
+        if step.selectsRequests {
+            // Only the response to a heal has the final count of hits, so `endFault` heals it.
+            request.timing.forMs = step.duration / 1_000_000 + Self.graceMilliseconds
+            request.timing.isUnscaled = true
+        }
+        // A program's request waits for its step, which therefore cannot be late. Generated load
+        // counts that wait as latency.
+        let isTimed = step.barrier == nil || self.load != nil
+        if isTimed { self.results[index].dueAt = due }
+        let fault = try await self.cluster.call(SupervisorAPI.injectFault, request)
+        if isTimed { self.results[index].startDelay = fault.startDelayMs.map { .milliseconds($0) } }
+        self.results[index].fault = fault.id
+        self.results[index].proof = JSONValue(encoding: fault.measurements)
+        guard let region = step.lostRegion else { return self.faults.append(fault.id) }
+        self.losses.append((fault.id, region))
+    }
+
+    /// The regions that have been taken down permanently so far.
+    var lostRegions: [String] { self.losses.map(\.region) }
+
+    /// Brings the lost regions back, for the other users of a cluster that outlives the run.
+    func restoreLostRegions() async { await self.heal(self.losses.map(\.id)) }
+
+    private func isRegionLoss(_ fault: FaultStatus) -> Bool { self.losses.contains { $0.id == fault.id } }
+
+    /// Returns when every process has confirmed a step's fault, or its injection has ended.
+    ///
+    /// The injection itself also waits for the fault's probes, which can take seconds.
+    func awaitEffect(of index: Int, sentAt start: Nanoseconds) async {
+        guard let request = self.results[index].step.fault else { return }
+        // Only the supervisor knows which node a title names as the leader.
+        let title = request.spec.leader == nil ? try? Fault(request.spec, self.targets).title : nil
+        while self.results[index].endedAt == nil {
+            await self.loop.sleep(milliseconds: StepBarriers.pollMilliseconds)
+            let list = try? await self.cluster.call(
+                SupervisorAPI.faults,
+                timeoutMilliseconds: 5_000
+            )
+            let elapsed = (self.loop.now - start) / 1_000_000
+            let isActive = list?.faults.contains {
+                $0.kind == request.kind.rawValue && $0.title == title ?? $0.title
+                    && $0.ageMs <= elapsed && $0.startDelayMs != nil
+            }
+            if isActive == true { return }
+        }
+    }
+
+    /// Heals the fault of a step, and records its hits; `reason` says why that is early.
+    func endFault(_ index: Int, because reason: String?) async {
+        guard let id = self.results[index].fault else { return }
+        // Healing a fault that has already ended fails.
+        let report = try? await self.cluster
+            .call(SupervisorAPI.heal, .init { $0.id = id }, timeoutMilliseconds: 180_000)
+        if self.results[index].step.selectsRequests {
+            let hits = report?.healed.first?.requests
+            self.results[index].record(hits: hits?.hitCount, reasonIfNone: hits?.unknown ?? hits?.skipReason)
+        }
+        guard let reason, report != nil else { return }
+        self.results[index].outcome = [self.results[index].outcome, "healed early: \(reason)"]
+            .compactMap { $0 }.joined(separator: "; ")
+    }
+
+    /// Records the fault of a template's action as a step.
+    private func record(_ fault: ActionFault, of action: String, origin: Nanoseconds) {
+        let (id, now) = (fault.id, self.loop.now)
+        let text = "\(fault.title) (\(action))"
+        let step = ExperimentPlan.Step(at: now - origin, text: text, action: .fault(nil))
+        self.progress.logStep(step, at: step.at)
+        self.faults.append(id)
+        let proof = JSONValue(encoding: fault.measurements)
+        self.results.append(StepResult(step: step, begunAt: now, proof: proof, fault: id))
+    }
+
+    /// Stops the experiments of templates; their steps end when these have healed all.
+    func stopTemplates() { for template in self.templates { template.stop() } }
+
+    /// Whether any of this run's faults is still active.
+    ///
+    /// On the run's own cluster, `counts` also selects faults that commands or users injected.
+    func hasActiveFaults(including counts: (FaultStatus) -> Bool) async -> Bool {
+        do throws(ClusterError) {
+            let list = try await self.cluster.call(SupervisorAPI.faults, timeoutMilliseconds: 5_000)
+            self.silentCount = 0
+            return list.faults.contains {
+                self.faults.contains($0.id) || self.cluster.isOwn && !self.isRegionLoss($0) && counts($0)
+            }
+        } catch {
+            self.silentCount += 1
+            guard self.silentCount >= Self.silentMax || self.cluster.isGone else { return true }
+            self.clusterFailure = "the cluster stopped: \(error.message)"
+            return false
+        }
+    }
+
+    /// Heals this run's remaining faults, or all faults on the run's own cluster.
+    ///
+    /// `isInUse` means that the program is still running and may need faults that it injected.
+    func heal(isInUse: Bool) async {
+        guard self.clusterFailure == nil, await self.hasActiveFaults(including: { _ in !isInUse }) else { return }
+        guard self.cluster.isOwn else { return await self.heal(self.faults) }
+        guard !self.losses.isEmpty else { return await self.heal([nil]) }
+        let list = try? await self.cluster.call(SupervisorAPI.faults, timeoutMilliseconds: 5_000)
+        await self.heal(list?.faults.filter { !self.isRegionLoss($0) }.map(\.id) ?? self.faults)
+    }
+
+    /// The ID nil stands for every fault.
+    private func heal(_ ids: [String?]) async {
+        for id in ids {
+            // Healing a fault that has already ended fails.
+            _ = try? await self.cluster
+                .call(SupervisorAPI.heal, .init { $0.id = id }, timeoutMilliseconds: 180_000)
+        }
+    }
+
+    /// Ends commands that are still at work, and all that any of them started.
+    func stopPrograms() async { for program in self.programs { await program.stop() } }
+
+    /// Kills all commands without waiting, before this process exits.
+    func killPrograms() { for program in self.programs { program.kill() } }
+}

@@ -1,0 +1,64 @@
+import Dashboard
+import JSON
+import Primitives
+import SimCommands
+import Simulation
+
+/// Runs a scenario again with a sampler, and builds its timeline.
+struct SimulationReplay {
+    let title: String
+    private let scenario: Scenario
+    private var options = SimulationOptions()
+    /// The report of the experiment that the scenario came from, if any.
+    private let report: JSONValue?
+
+    init(_ scenario: Scenario, _ options: SimulationOptions, title: String) {
+        self.scenario = scenario
+        self.options = options
+        // Most of the timeline comes from the history, and a run without one behaves differently.
+        self.options.keepsHistory = true
+        self.title = title
+        self.report = nil
+    }
+
+    /// Replays a saved scenario, without checks if it has an experiment's `report`.
+    init(_ saved: SavedScenario, title: String, report: JSONValue? = nil) {
+        self.scenario = saved.scenario
+        self.options.bug = saved.bug
+        self.options.checksInvariants = report == nil
+        self.options.checks = report == nil ? nil : []
+        self.title = title
+        self.report = report
+    }
+
+    /// Returns the timeline as JSON, and a one-line verdict.
+    ///
+    /// `ending` stops a run whose process is known to crash. `progress` periodically receives the
+    /// elapsed virtual time.
+    func buildTimeline(
+        until ending: RunSamplingOptions.Ending? = nil,
+        _ progress: @escaping @Sendable (Nanoseconds) -> Void
+    ) -> (film: [UInt8], verdict: String) {
+        var options = self.options
+        var sampling = RunSamplingOptions()
+        sampling.progress = progress
+        sampling.ending = ending
+        options.sampling = sampling
+        let outcome = Simulator.run(self.scenario, options)
+        var simulated = SimulationTimelineBuilder(self.scenario, outcome)
+        simulated.steps = ReplayExperiment.steps(self.report).map {
+            (outcome.clientsBegan + $0.at, $0.text)
+        }
+        var timeline = simulated.build(title: self.title)
+        if let report = self.report {
+            let faultAt = timeline.faults.first.map { JSONValue.integer($0.from) }
+            timeline.experiment = ReplayExperiment.json(report, faultAt: faultAt)
+            timeline.details.append(.init("origin", ReplayTime.json(outcome.clientsBegan.nanoseconds)))
+        }
+        let failure = outcome.failures.first.map { failure in
+            "FAIL: \(failure.source.rawValue): "
+                + (failure.text.split { $0 == "\n" || $0 == ";" }.first ?? "")
+        }
+        return (timeline.bytes(), failure ?? (outcome.isGood ? "PASS" : "INCONCLUSIVE"))
+    }
+}

@@ -1,0 +1,249 @@
+public import CommandKit
+public import EventLoop
+import JSON
+import UserText
+
+/// Creates tables with their indexes and replicas in a running cluster, and waits until they are
+/// active.
+///
+/// All tables are checked before the first is created. Matching tables that already exist are kept,
+/// so the same files can be applied again, even after a failure.
+@MainLoop public final class TableCreator {
+    /// The outcome for one table.
+    public enum Outcome: Equatable, Sendable {
+        case created
+        case alreadyExists
+        /// The table existed, and replicas were added in these regions.
+        case extended([String])
+    }
+
+    /// The settings that the cluster rejected, each with the reason.
+    public private(set) var notes: [String] = []
+
+    private let cluster: ClusterState
+    private let loop: EventLoop
+    private let client: TableClient
+
+    /// The maximum number of tables created concurrently.
+    private static let concurrencyMax = 8
+
+    public init(_ cluster: ClusterState, on loop: EventLoop) {
+        self.cluster = cluster
+        self.loop = loop
+        self.client = TableClient(cluster, on: loop)
+    }
+
+    /// Creates every table in a file.
+    ///
+    /// - Returns: One line for each table and for each note about the file.
+    public func createTables(from path: String, transform: (TableCreationPlan) -> TableCreationPlan)
+        async throws(ClusterError) -> [String]
+    {
+        let regions = self.cluster.regions.map(\.name)
+        let file = try TableFile.read(path, TableFile.Settings(regions: regions))
+        try await self.createTables(file.tables.map(transform))
+        let lines = TablesView.noteLines(file.notes + self.notes, file.tables)
+        self.notes = []
+        return file.tables.map { "table \($0.name)" } + lines
+    }
+
+    /// Creates all tables, or none if one conflicts with an existing table.
+    @discardableResult
+    public func createTables(_ tables: [TableCreationPlan]) async throws(ClusterError) -> [Outcome] {
+        var existing: [[String]] = []
+        for table in tables { existing.append(try await self.existingRegions(of: table)) }
+        var outcomes = [Outcome?](repeating: nil, count: tables.count)
+        var failure: ClusterError?
+        var (next, inFlight) = (0, 0)
+        while failure == nil && next < tables.count || inFlight > 0 {
+            guard failure == nil, next < tables.count, inFlight < Self.concurrencyMax else {
+                await self.loop.sleep(milliseconds: 5)
+                continue
+            }
+            let index = next
+            (next, inFlight) = (next + 1, inFlight + 1)
+            MainLoop.start {
+                do throws(ClusterError) {
+                    outcomes[index] = try await self.createTable(tables[index], existingIn: existing[index])
+                } catch {
+                    failure = failure ?? error
+                }
+                inFlight -= 1
+            }
+        }
+        if let failure {
+            let lacking = zip(tables, outcomes).filter { $1 == nil }.map(\.0.name)
+            throw ClusterError(
+                "\(failure.message); not created: \(lacking.joined(separator: ", "))",
+                hint: failure.hint.isEmpty
+                    ? "Tables already created are kept. Fix the error and run the command "
+                        + "again."
+                    : failure.hint
+            )
+        }
+        return outcomes.compactMap { $0 }
+    }
+
+    // MARK: Existing tables
+
+    /// Returns the regions in which a table already exists.
+    ///
+    /// - Throws: An error that describes how the existing table differs.
+    private func existingRegions(of table: TableCreationPlan) async throws(ClusterError) -> [String] {
+        var present: [String] = []
+        for region in table.regions {
+            guard let found = try await self.client.find(table.name, in: region) else { continue }
+            let replicas = found.list("Replicas").compactMap { $0["RegionName"]?.string }
+            let isStrong = found["MultiRegionConsistency"]?.string == "STRONG"
+            if !replicas.isEmpty, isStrong != table.isStrong {
+                throw self.mismatchError(
+                    table: table.name,
+                    region: region,
+                    reason: "the existing table is \(isStrong ? "" : "not ")strongly consistent"
+                )
+            }
+            if present.isEmpty {
+                present = [region] + replicas.filter { $0 != region }
+                // DescribeTable omits the TTL, and an interrupted creation may not have enabled it
+                // yet.
+                let expiry =
+                    try await self.client.ttlAttribute(of: table.name, in: region) ?? table.expiry
+                let actual = TableSchemaSummary(found, expiry: table.expiry == nil ? nil : expiry)
+                if let text = TableSchemaSummary(table.request, expiry: table.expiry).difference(to: actual)
+                {
+                    throw self.mismatchError(table: table.name, region: region, reason: text)
+                }
+            }
+            guard present.contains(region) else {
+                throw self.mismatchError(table: table.name, region: region, reason: "the existing table is not a replica")
+            }
+        }
+        if let more = present.first(where: { !table.regions.contains($0) }) {
+            throw self.mismatchError(table: table.name, region: more, reason: "the file has no replica in that region")
+        }
+        return present
+    }
+
+    private func mismatchError(table: String, region: String, reason text: String) -> ClusterError {
+        ClusterError(
+            "table \(table) already exists in \(region) and differs: \(text); nothing was created",
+            hint: "Delete it: aws dynamodb delete-table --region \(region) --table-name "
+                + "\(Escape.shell(table)); or begin with empty tables: atoll up --fresh"
+        )
+    }
+
+    // MARK: Creation
+
+    private func createTable(
+        _ table: TableCreationPlan,
+        existingIn present: [String]
+    ) async throws(ClusterError) -> Outcome {
+        let home = present.first ?? table.regions[0]
+        if present.isEmpty {
+            _ = try await self.client.call("CreateTable", table.request, in: home)
+            try await self.client.waitUntilActive(table.name, in: home, replicas: [])
+        }
+        let lacking = table.regions.filter { $0 != home && !present.contains($0) }
+        let isNew = present.isEmpty
+        let settings = isNew || !lacking.isEmpty ? try await self.settings(of: table, home) : []
+        for setting in settings where setting.kind == .writeScaling {
+            try await self.apply(setting, to: table, in: home)
+        }
+        if table.isStrong, !lacking.isEmpty {
+            try await self.update(table.name, Self.mrscUpdate(for: table, replicas: lacking), in: home)
+        }
+        for region in lacking where !table.isStrong {
+            let create: JSONValue = ["Create": table.replicaCreateAction(in: region)]
+            try await self.update(table.name, ["ReplicaUpdates": [create]], in: home)
+            try await self.client.waitUntilActive(table.name, in: home, replicas: [region])
+        }
+        for region in table.regions {
+            let others = table.regions.filter { $0 != region }
+            try await self.client.waitUntilActive(table.name, in: region, replicas: others)
+        }
+        try await self.enableTTL(of: table, in: home)
+        if !present.isEmpty, lacking.isEmpty { return .alreadyExists }
+        for setting in settings {
+            let regions = isNew && setting.kind != .writeScaling ? [home] + lacking : lacking
+            for region in regions where setting.region ?? region == region {
+                try await self.apply(setting, to: table, in: region)
+            }
+        }
+        // Protection comes last, so that the user can delete a table whose setup failed.
+        for region in table.protected {
+            try await self.update(table.name, ["DeletionProtectionEnabled": true], in: region)
+        }
+        return present.isEmpty ? .created : .extended(lacking)
+    }
+
+    /// Returns the settings to apply, without capacity if the table has another billing mode.
+    private func settings(
+        of table: TableCreationPlan,
+        _ home: String
+    ) async throws(ClusterError) -> [TableSetting] {
+        guard table.settings.contains(where: { $0.kind != .other }) else { return table.settings }
+        let found = try await self.client.describe(table.name, in: home)
+        let isOnDemand = found?["BillingModeSummary"]?["BillingMode"] == "PAY_PER_REQUEST"
+        if isOnDemand == (table.request["BillingMode"] == "PAY_PER_REQUEST") {
+            return table.settings
+        }
+        self.notes.append("\(table.name) keeps its billing mode and capacity")
+        return table.settings.filter { $0.kind == .other }
+    }
+
+    /// Applies a setting to one replica, and notes a rejection.
+    ///
+    /// A rejection is no failure, because a cluster may lack a service, such as Kinesis.
+    private func apply(
+        _ setting: TableSetting,
+        to table: TableCreationPlan,
+        in region: String
+    ) async throws(ClusterError) {
+        let peer = setting.kind == .readOverride ? table.regions.first { $0 != region } : nil
+        do {
+            _ = try await self.client.call(setting.operation, setting.body, in: peer ?? region)
+        } catch {
+            // Only a rejection comes without a hint.
+            guard error.hint.isEmpty else { throw error }
+            self.notes.append("ignored a setting of \(table.name): \(error.message)")
+        }
+        guard peer != nil else { return }
+        for region in table.regions {
+            let others = table.regions.filter { $0 != region }
+            try await self.client.waitUntilActive(table.name, in: region, replicas: others)
+        }
+    }
+
+    /// Returns the UpdateTable members that add all regions at once, as MRSC requires.
+    private static func mrscUpdate(for table: TableCreationPlan, replicas: [String]) -> JSONValue
+    {
+        let create = { (region: String) -> JSONValue in ["Create": table.replicaCreateAction(in: region)] }
+        var change: JSONValue = [
+            "MultiRegionConsistency": "STRONG", "ReplicaUpdates": .array(replicas.map(create)),
+        ]
+        if let witness = table.witness { change["GlobalTableWitnessUpdates"] = [create(witness)] }
+        return change
+    }
+
+    /// Enables the table's TTL unless it already has one.
+    private func enableTTL(
+        of table: TableCreationPlan,
+        in home: String
+    ) async throws(ClusterError) {
+        if let expiry = table.expiry, try await self.client.ttlAttribute(of: table.name, in: home) == nil
+        {
+            let request: JSONValue = [
+                "TableName": .string(table.name),
+                "TimeToLiveSpecification": ["Enabled": true, "AttributeName": .string(expiry)],
+            ]
+            _ = try await self.client.call("UpdateTimeToLive", request, in: home)
+        }
+    }
+
+    private func update(_ table: String, _ change: JSONValue, in region: String)
+        async throws(ClusterError)
+    {
+        let request = change.adding(["TableName": .string(table)])
+        _ = try await self.client.call("UpdateTable", request, in: region)
+    }
+}

@@ -1,0 +1,153 @@
+import JSON
+
+/// The level of detail at which a response reports consumed capacity.
+public enum ReturnConsumedCapacity: UInt8, Equatable, Sendable, CaseIterable {
+    case none, total, indexes
+}
+
+/// `ConsumedCapacity` of one table.
+public struct ConsumedCapacity: Equatable, Sendable {
+    public enum Kind: Equatable, Sendable { case read, write }
+
+    private struct Fields: Equatable {
+        var table: String
+        var halfUnits: Int
+        var kind: Kind?
+        var reportsTableShare: Bool
+        var tableHalfUnits: Int?
+        var locals: [IndexCapacity] = []
+        var globals: [IndexCapacity] = []
+        var vectors: [VectorWriteCapacity] = []
+    }
+
+    /// The fields are boxed because every response has room for them and few fill it.
+    private var fields: Boxed<Fields>
+
+    public init(table: String, halfUnits: Int, reportsTableShare: Bool = false) {
+        self.fields = Boxed(
+            Fields(table: table, halfUnits: halfUnits, reportsTableShare: reportsTableShare)
+        )
+    }
+
+    public var table: String {
+        get { self.fields.value.table }
+        set { self.fields.value.table = newValue }
+    }
+    /// Twice the capacity units: an eventually consistent read takes half a unit.
+    public var halfUnits: Int {
+        get { self.fields.value.halfUnits }
+        set { self.fields.value.halfUnits = newValue }
+    }
+    /// Whether the units are read or write units; only transactions report it.
+    public var kind: Kind? {
+        get { self.fields.value.kind }
+        set { self.fields.value.kind = newValue }
+    }
+    /// The request asked for `INDEXES`: the table's share is reported separately.
+    public var reportsTableShare: Bool {
+        get { self.fields.value.reportsTableShare }
+        set { self.fields.value.reportsTableShare = newValue }
+    }
+    /// The table's share; nil if it is the total.
+    public var tableHalfUnits: Int? {
+        get { self.fields.value.tableHalfUnits }
+        set { self.fields.value.tableHalfUnits = newValue }
+    }
+    public var locals: [IndexCapacity] {
+        get { self.fields.value.locals }
+        set { self.fields.value.locals = newValue }
+    }
+    public var globals: [IndexCapacity] {
+        get { self.fields.value.globals }
+        set { self.fields.value.globals = newValue }
+    }
+    public var vectors: [VectorWriteCapacity] {
+        get { self.fields.value.vectors }
+        set { self.fields.value.vectors = newValue }
+    }
+}
+
+/// The `VectorWriteRequestBytes` of one vector index.
+public struct VectorWriteCapacity: Equatable, Sendable {
+    public var index: String
+    public var bytes: Int
+
+    public init(index: String, bytes: Int) {
+        self.index = index
+        self.bytes = bytes
+    }
+}
+
+/// The capacity that one index consumed.
+public struct IndexCapacity: Equatable, Sendable {
+    public var index: String
+    public var halfUnits: Int
+
+    public init(index: String, halfUnits: Int) {
+        self.index = index
+        self.halfUnits = halfUnits
+    }
+}
+
+extension JSONWriter {
+    mutating func write(_ consumed: ConsumedCapacity?) {
+        guard let consumed else { return }
+        self.name("ConsumedCapacity")
+        self.writeObject(consumed)
+    }
+
+    mutating func write(_ consumed: [ConsumedCapacity]) {
+        guard !consumed.isEmpty else { return }
+        self.array("ConsumedCapacity", consumed) { $0.writeObject($1) }
+    }
+
+    private mutating func writeObject(_ consumed: ConsumedCapacity) {
+        self.beginObject()
+        self.member("TableName", consumed.table)
+        self.writeUnits(consumed.halfUnits, consumed.kind)
+        self.writeShares(consumed)
+        self.endObject()
+    }
+
+    private mutating func writeShares(_ consumed: ConsumedCapacity) {
+        if consumed.reportsTableShare {
+            self.beginObject("Table")
+            self.writeUnits(consumed.tableHalfUnits ?? consumed.halfUnits, consumed.kind)
+            self.endObject()
+        }
+        for (name, shares) in [
+            ("LocalSecondaryIndexes", consumed.locals),
+            ("GlobalSecondaryIndexes", consumed.globals),
+        ] where !shares.isEmpty {
+            self.name(name)
+            self.beginObject()
+            for share in shares {
+                self.name(share.index)
+                self.beginObject()
+                self.writeUnits(share.halfUnits, consumed.kind)
+                self.endObject()
+            }
+            self.endObject()
+        }
+        guard !consumed.vectors.isEmpty else { return }
+        self.beginObject("VectorIndexes")
+        for share in consumed.vectors {
+            self.name(share.index)
+            self.beginObject()
+            self.member("VectorWriteRequestBytes", number: "\(share.bytes).0")
+            self.endObject()
+        }
+        self.endObject()
+    }
+
+    /// Writes `CapacityUnits`, and also the read or write units member if `kind` is set.
+    private mutating func writeUnits(_ halfUnits: Int, _ kind: ConsumedCapacity.Kind?) {
+        let units = "\(halfUnits / 2).\(halfUnits % 2 == 0 ? "0" : "5")"
+        self.member("CapacityUnits", number: units)
+        switch kind {
+        case .read: self.member("ReadCapacityUnits", number: units)
+        case .write: self.member("WriteCapacityUnits", number: units)
+        case nil: break
+        }
+    }
+}

@@ -1,0 +1,162 @@
+import DataModel
+import HTTP
+import JSON
+import Primitives
+
+/// Encodes the Kinesis PutRecords requests that a table's leader sends, and parses the responses.
+public enum KinesisRecords {
+    /// DynamoDB skips a record that is larger, including its partition key.
+    private static let recordBytesMax = 1 << 20
+    /// The limit that every Kinesis, real or local, allows for the records of one request.
+    private static let requestBytesMax = 5 << 20
+
+    /// The result for a batch for which ``request(_:_:from:to:host:)`` returns nil.
+    public static let tooLarge = FunctionResponse.rejected(
+        "a record exceeds Kinesis' limit of 1 MiB, or its batch the limit of 5 MiB"
+    )
+
+    /// Encodes an HTTP request to `host`, or returns nil if a record or the batch is too large.
+    ///
+    /// The request puts up to 500 changes of the `source` table into the data stream whose ARN is
+    /// `stream`, with timestamps at `precision`.
+    public static func request(
+        _ changes: [StreamedChange],
+        _ precision: KinesisDestination.Precision,
+        from source: StreamSummary,
+        to stream: String,
+        host: String
+    ) -> [UInt8]? {
+        var records: [(data: [UInt8], key: String)] = []
+        var total = 0
+        for change in changes {
+            let data = self.withBinariesEncodedAgain(self.data(of: change, precision, source))
+            // Partition by item key, so that one item's changes go to the same shard.
+            let key = ResourceID(of: change.key.bytes).text
+            let size = data.count + key.utf8.count
+            total += size
+            guard size <= self.recordBytesMax, total <= self.requestBytesMax else { return nil }
+            records.append((data, key))
+        }
+        var body = JSONWriter(reserving: 4_096)
+        body.beginObject()
+        body.member("StreamARN", stream)
+        body.member("StreamName", String(stream.split(separator: "/").last ?? ""))
+        body.objects("Records", records) { writer, record in
+            writer.member("Data", Base64.encoded(record.data))
+            writer.member("PartitionKey", record.key)
+        }
+        body.endObject()
+        var request = HTTPRequestBuilder(method: "POST", target: "/", host: host)
+        request.setHeader("X-Amz-Target", "Kinesis_20131202.PutRecords")
+        request.setHeader("Content-Type", "application/x-amz-json-1.1")
+        // Local emulators read the region from this header and check no signature.
+        request.setHeader(
+            "Authorization",
+            "AWS4-HMAC-SHA256 Credential=local/20260101/\(source.region)/kinesis/aws4_request, "
+                + "SignedHeaders=host, Signature=0"
+        )
+        return request.bytes(body: body.bytes)
+    }
+
+    /// Encodes a change as the record that consumers of the data stream read.
+    private static func data(
+        of change: StreamedChange,
+        _ precision: KinesisDestination.Precision,
+        _ source: StreamSummary
+    ) -> [UInt8] {
+        var writer = JSONWriter(reserving: 1_024)
+        writer.beginObject()
+        writer.member("awsRegion", change.region)
+        let seed = change.at.nanoseconds ^ change.sequence
+        writer.member("eventID", ResourceID(of: change.key.bytes, seed: seed).text)
+        writer.member("eventName", change.event.name)
+        writer.name("userIdentity")
+        if change.isExpiry {
+            writer.beginObject()
+            writer.member("principalId", "dynamodb.amazonaws.com")
+            writer.member("type", "Service")
+            writer.endObject()
+        } else {
+            writer.null()
+        }
+        writer.member("recordFormat", "application/json")
+        writer.member("tableName", source.table)
+        writer.beginObject("dynamodb")
+        let isFine = precision == .microsecond
+        writer.member(
+            "ApproximateCreationDateTime",
+            change.at.nanoseconds / (isFine ? 1_000 : 1_000_000)
+        )
+        writer.write(precision)
+        writer.member("Keys", change.key)
+        if let current = change.current { writer.member("NewImage", current) }
+        if let former = change.former { writer.member("OldImage", former) }
+        writer.member("SizeBytes", change.size)
+        writer.endObject()
+        writer.member("eventSource", "aws:dynamodb")
+        writer.endObject()
+        return writer.bytes
+    }
+
+    /// Applies Base64 to the text of every binary value in a record, as DynamoDB does for Kinesis.
+    ///
+    /// Only such values match: strings escape their quotes, and an attribute's name precedes `{`.
+    private static func withBinariesEncodedAgain(_ json: [UInt8]) -> [UInt8] {
+        let (quote, comma) = (UInt8(ascii: "\""), UInt8(ascii: ","))
+        var result: [UInt8] = []
+        var (copied, next) = (0, 0)
+        while let brace = json[next...].firstIndex(of: UInt8(ascii: "{")) {
+            next = brace + 1
+            guard json[brace + 2] == UInt8(ascii: "B"),
+                let start = [#"{"B":""#, #"{"BS":[""#].first(where: {
+                    json[brace...].starts(with: $0.utf8)
+                })
+            else { continue }
+            next = brace + start.utf8.count
+            while let end = json[next...].firstIndex(of: quote) {
+                result += json[copied..<next]
+                result += Base64.encoded(Array(json[next..<end]))
+                (copied, next) = (end, end)
+                guard json[end + 1] == comma else { break }
+                next = end + 3
+            }
+        }
+        return result + json[copied...]
+    }
+
+    /// Interprets the response; all changes from the first failed record on are sent again.
+    public static func parseResponse(
+        status: Int,
+        body: [UInt8],
+        for changes: [StreamedChange]
+    ) -> FunctionResponse {
+        let json = try? JSONValue(parsing: body)
+        guard status == 200, let records = json?["Records"]?.array, records.count == changes.count
+        else {
+            let text = String(decoding: body.prefix(300), as: UTF8.self)
+            let message = json?["message"] ?? json?["Message"]
+            let isFinal = status == 413 || self.rejectsRecords(json?["__type"], message)
+            let reason = "Kinesis returned HTTP \(status): \(text)"
+            return isFinal ? .rejected(reason) : .failed(reason)
+        }
+        guard let failed = records.firstIndex(where: { $0["ErrorCode"]?.string != nil }) else {
+            return .done(failures: [], state: nil)
+        }
+        if failed == 0, let code = records[0]["ErrorCode"]?.string, self.isValidation(code) {
+            return .rejected("Kinesis rejected a record: \(code.prefix(100))")
+        }
+        return .done(failures: [changes[failed].sequence], state: nil)
+    }
+
+    /// Whether an error blames the records; an invalid stream must not discard any change.
+    private static func rejectsRecords(_ type: JSONValue?, _ message: JSONValue?) -> Bool {
+        let text = message?.string?.lowercased() ?? ""
+        return self.isValidation(type?.string ?? "")
+            && ["record", "size"].contains { text.firstRange(of: $0) != nil }
+            && ["streamname", "streamarn", "arn:"].allSatisfy { text.firstRange(of: $0) == nil }
+    }
+
+    private static func isValidation(_ type: String) -> Bool {
+        type.hasSuffix("ValidationException") || type.hasSuffix("InvalidArgumentException")
+    }
+}

@@ -1,0 +1,92 @@
+import DataModel
+import Primitives
+
+/// Converts CSV rows to items; key columns have their declared types, and other non-empty fields
+/// are strings.
+struct CSVItemReader {
+    private struct Column {
+        let name: [UInt8]
+        let position: Int
+        let type: ScalarKeyType
+    }
+
+    var reader: CSVReader
+    private let header: [[UInt8]]?
+    private let keys: [KeyAttribute]
+    /// In the order of their names, which is that of an item.
+    private var columns: [Column] = []
+    private var writer = ValueWriter()
+
+    init(delimiter: UInt8, header: [[UInt8]]?, keys: [KeyAttribute]) {
+        self.reader = CSVReader(delimiter: delimiter)
+        self.header = header
+        self.keys = keys
+    }
+
+    mutating func next() throws(FormatError) -> InputRecord? {
+        while let row = try self.reader.next() {
+            if self.columns.isEmpty {
+                self.columns = try self.columns(named: self.header ?? row)
+                if self.header == nil { continue }
+            }
+            guard row.count == self.columns.count else {
+                return .rejected(
+                    "The row has \(row.count) columns, but the header has \(self.columns.count)"
+                )
+            }
+            do throws(FormatError) {
+                return .put(PutRecord(try self.item(row)))
+            } catch {
+                self.writer.reset()
+                return .rejected(error.message)
+            }
+        }
+        return nil
+    }
+
+    private func columns(named names: [[UInt8]]) throws(FormatError) -> [Column] {
+        guard names.allSatisfy({ (1...ItemLimits.attributeNameBytesMax).contains($0.count) }) else {
+            throw FormatError("A name in the header is empty or too long")
+        }
+        guard Set(names).count == names.count else {
+            throw FormatError("The header has a duplicate name")
+        }
+        let columns = names.enumerated().map { position, name in
+            let type = self.keys.first { $0.name == name }?.type
+            return Column(name: name, position: position, type: type ?? .string)
+        }
+        return columns.sorted { ByteOrder.isLess($0.name, $1.name) }
+    }
+
+    private mutating func item(_ row: [[UInt8]]) throws(FormatError) -> Item {
+        self.writer.beginItem()
+        for column in self.columns where !row[column.position].isEmpty {
+            let field = row[column.position]
+            self.writer.name(column.name)
+            switch column.type {
+            case .string:
+                self.writer.string(field)
+            case .number:
+                do throws(NumberError) {
+                    self.writer.number(try DecimalNumber(text: field))
+                } catch {
+                    throw Self.fieldError(error.message, column)
+                }
+            case .binary:
+                guard let bytes = field.withUnsafeBytes({ try? Base64.decode($0) }) else {
+                    throw Self.fieldError("Expected a binary value in base64", column)
+                }
+                self.writer.binary(bytes)
+            }
+        }
+        do throws(ValueError) {
+            return try self.writer.endItem()
+        } catch {
+            preconditionFailure("columns have different names: \(error)")
+        }
+    }
+
+    private static func fieldError(_ message: String, _ column: Column) -> FormatError {
+        FormatError("\(message). Key: \(String(decoding: column.name, as: UTF8.self))")
+    }
+}

@@ -1,0 +1,28 @@
+import DataModel
+import Primitives
+import Throttling
+
+/// Units that a table or a global index is charged.
+struct CapacityCharge {
+    let use: CapacityUse
+    let halfUnits: Int
+    /// The table or the index.
+    let home: TableID
+    let partition: PartitionID?
+    /// A key of the charged table or index, or nil for a page of a scan.
+    let key: ItemKey?
+
+    init(
+        _ use: CapacityUse,
+        halfUnits: Int,
+        to home: TableID,
+        in partition: PartitionID? = nil,
+        at key: ItemKey? = nil
+    ) {
+        self.use = use
+        self.halfUnits = halfUnits
+        self.home = home
+        self.partition = partition
+        self.key = key
+    }
+}

@@ -1,0 +1,105 @@
+import Primitives
+import RaftGroups
+
+/// Decides which periodic work a tick does, and when the node needs its next tick.
+///
+/// The monotonic clock is divided into slots of ``NodeTiming/tick``. Work with a period of n slots
+/// is due in the first tick at or after each multiple of n, so skipped ticks do not delay it.
+///
+/// An active node's slots begin early by a random `lead`: followers that tick at the same instant
+/// would split their votes. Idle nodes tick without it, so the heartbeats of a region coincide.
+struct NodeTimers {
+    /// Slots between two reconcile rounds.
+    static let round = NodeTiming.reconcile / NodeTiming.tick
+    /// Slots between two rounds over members and tombstones; the longest period of any work.
+    static let longRound = NodeTiming.reconcileMembers / NodeTiming.tick
+
+    /// The deadline for the next tick; between two ticks it only moves earlier.
+    private(set) var nextTick = Instant.zero
+    /// Whether the last reconcile round saw timers that need every round, even on an idle node.
+    var needsRounds = true
+
+    private let lead: Nanoseconds
+    /// The slots of the last tick, the tick before it and the last heartbeat; zero for none.
+    private var slot: UInt64 = 0
+    private var previousSlot: UInt64 = 0
+    private var heartbeatSlot: UInt64 = 0
+    private var activeUntil: Instant
+    private var eagerUntil = Instant.zero
+
+    init(lead: Nanoseconds, now: Instant) {
+        self.lead = lead
+        self.activeUntil = now + NodeTiming.idleDelay
+    }
+
+    /// Starts a short period in which the node reconciles tables in every turn.
+    mutating func beginEagerPeriod(now: Instant) { self.eagerUntil = now + NodeTiming.reconcile }
+
+    func isEager(now: Instant) -> Bool { now < self.eagerUntil }
+
+    /// Keeps heartbeats and reconcile rounds at their full rate for ``NodeTiming/idleDelay``.
+    mutating func recordActivity(now: Instant) { self.activeUntil = now + NodeTiming.idleDelay }
+
+    // MARK: During a tick
+
+    mutating func tick(now: Instant) {
+        self.previousSlot = self.slot
+        self.slot = self.slot(at: now)
+        self.nextTick = .distantFuture
+    }
+
+    /// Whether work with a period of `count` slots is due; all work is due in the first tick.
+    func isDue(every count: UInt64) -> Bool {
+        self.previousSlot == 0 || self.slot / count != self.previousSlot / count
+    }
+
+    /// Returns true once per heartbeat interval.
+    mutating func claimDueHeartbeat(now: Instant) -> Bool {
+        guard self.heartbeatSlot == 0 || self.nextHeartbeat(now: now) <= self.slot else {
+            return false
+        }
+        self.heartbeatSlot = self.slot
+        return true
+    }
+
+    // MARK: Planning the next tick
+
+    /// Whether the deadline is at most one slot away, so that no work can need an earlier one.
+    func isTickImminent(now: Instant) -> Bool { self.nextTick <= now + NodeTiming.tick }
+
+    /// Requests a tick at the first multiple of `count` slots after `instant`.
+    mutating func requestTick(every count: UInt64 = 1, after instant: Instant) {
+        self.request(Self.multiple(of: count, after: self.slot(at: instant)), lead: self.lead)
+    }
+
+    /// Requests a tick for the next heartbeat, and for the next reconcile round if one is needed.
+    mutating func requestPeriodicTick(now: Instant) {
+        let isActive = now < self.activeUntil
+        let period = isActive || self.needsRounds ? Self.round : Self.longRound
+        let slot = min(self.nextHeartbeat(now: now), Self.multiple(of: period, after: self.slot))
+        self.request(slot, lead: isActive ? self.lead : 0)
+    }
+
+    private mutating func request(_ slot: UInt64, lead: Nanoseconds) {
+        self.nextTick = min(self.nextTick, Instant(nanoseconds: slot * NodeTiming.tick - lead))
+    }
+
+    /// An idle node sends three heartbeats in each long round: 160, 160 and 180 ms apart.
+    private func nextHeartbeat(now: Instant) -> UInt64 {
+        guard now >= self.activeUntil else {
+            let interval = NodeTiming.heartbeat / NodeTiming.tick
+            return Self.multiple(of: interval, after: self.heartbeatSlot)
+        }
+        let (offset, third) = (self.heartbeatSlot % Self.longRound, Self.longRound / 3)
+        let next = offset < 2 * third ? Self.multiple(of: third, after: offset) : Self.longRound
+        return self.heartbeatSlot - offset + next
+    }
+
+    private func slot(at instant: Instant) -> UInt64 {
+        (instant.nanoseconds + self.lead) / NodeTiming.tick
+    }
+
+    private static func multiple(of count: UInt64, after slot: UInt64) -> UInt64 {
+        (slot / count + 1) * count
+    }
+}

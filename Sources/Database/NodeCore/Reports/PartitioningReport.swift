@@ -1,0 +1,102 @@
+public import Catalog
+public import DataModel
+import DynamoAPI
+import PartitionStore
+public import Placement
+public import Primitives
+import Raft
+import RaftGroups
+
+/// The partitions of a table or global index, and the state of their local replicas.
+public struct PartitioningReport: Sendable {
+    public struct Replica: Sendable {
+        public var partition: PartitionID
+        /// The leader's statistics, or nil on a follower.
+        public var leaderState: LeaderState?
+        /// The load during the last period, or nil if there were no requests.
+        public var meter: LoadMeter?
+    }
+
+    public struct LeaderState: Sendable {
+        public var term: UInt64
+        public var items: UInt64
+        public var bytes: UInt64
+        /// The split point that halves the bytes, if a scan has found it.
+        public var middle: SplitPoint?
+        public var hasShards: Bool
+        public var hasConflicts: Bool
+    }
+
+    public var table: String
+    public var index: String?
+    public var notation: KeyNotation
+    public var initialCount: Int
+    public var serving: [PlacedPartition]
+    public var inFlight: [Repartition]
+    public var history: [Repartition]
+    public var retired: [RetiredPartition]
+    /// The numbers of the triggers that read the table's changes.
+    public var triggers: [UInt64]
+    public var replicas: [Replica]
+}
+
+extension Node {
+    /// Returns reports for one table or all, each followed by those of its global indexes.
+    public func partitioningReports(of name: String?, now: Instant) -> [PartitioningReport] {
+        let tables = name.map { self.catalog.table(named: $0).map { [$0] } ?? [] }
+        return (tables ?? self.catalog.visibleTables).flatMap { table in
+            [self.partitioningReport(of: table, index: nil, now: now)]
+                + table.options.globals.map { self.partitioningReport(of: table, index: $0, now: now) }
+        }
+    }
+
+    /// The length of the last load period, or nil during the first.
+    public var loadPeriod: Nanoseconds? { self.admission.loadMeters.last?.span }
+
+    /// Returns a hot partition's state, which only the catalog leader knows.
+    public func hotPartition(_ partition: PartitionID) -> SplitPolicy.HotPartition? {
+        self.autoSplit.policy.hot[partition]
+    }
+
+    /// Returns the reason why the local catalog would reject a split or merge.
+    public func rejection(of reshaping: RepartitionPlan) -> RepartitionRejection? {
+        self.catalog.rejection(of: reshaping)
+    }
+
+    private func partitioningReport(of table: TableRecord, index: IndexRecord?, now: Instant) -> PartitioningReport
+    {
+        let (home, lineage) = (index?.id ?? table.id, self.catalog.lineage)
+        return PartitioningReport(
+            table: table.name,
+            index: index?.name,
+            notation: KeyNotation(table.schema, index: index?.definition),
+            initialCount: table.partitionCount,
+            serving: self.catalog.partitions(of: home),
+            inFlight: lineage.inFlight.filter { $0.table == home },
+            history: lineage.history.filter { $0.table == home },
+            retired: lineage.retired.filter { $0.table == home },
+            triggers: index == nil ? table.streamReaders.map(\.number) : [],
+            replicas: self.catalog.raftGroups(of: home).compactMap { self.groups[partition: $0.id] }
+                .map { group in
+                    PartitioningReport.Replica(
+                        partition: group.id,
+                        leaderState: self.leaderState(of: group, now: now),
+                        meter: self.admission.loadMeters.last?.meters[group.id]
+                    )
+                }
+        )
+    }
+
+    private func leaderState(of group: PartitionReplica, now: Instant) -> PartitioningReport.LeaderState? {
+        guard group.isActiveLeader(self.turn.peers, now: now) else { return nil }
+        let partition = group.partition
+        return PartitioningReport.LeaderState(
+            term: group.term.value,
+            items: partition.itemCount,
+            bytes: partition.sizeBytes,
+            middle: self.autoSplit.sizeScanner.middle(of: group.id, bytes: partition.sizeBytes),
+            hasShards: !group.shards.isEmpty,
+            hasConflicts: partition.ledger.entries > 0
+        )
+    }
+}

@@ -1,0 +1,167 @@
+import Catalog
+import DynamoAPI
+import Primitives
+import RaftGroups
+
+/// The unfinished requests of a node.
+///
+/// Each request waits for exactly one thing: a leader (`parked`), the local catalog (`awaiting`),
+/// another change to its table (`changes`), another node (`calls`), its parts (`coordinators`), or
+/// a log entry (`pending`). Every wait is bounded. A request that was sent but got no response has
+/// an unknown outcome.
+struct InFlightRequests {
+    /// An operation that waits for a node that can execute it.
+    struct Parked {
+        var operation: Operation
+        var origin: Origin
+        var deadline: Instant
+    }
+
+    /// An operation that waits for the local catalog to reach a version.
+    struct Awaiting {
+        var operation: Operation
+        var origin: Origin
+        var version: UInt64
+        var deadline: Instant
+    }
+
+    /// The parked operations, oldest first.
+    private(set) var parked: [Parked] = []
+    private(set) var awaiting: [Awaiting] = []
+    /// Requests to other nodes that await a response.
+    var calls: SlotTable<PeerCall>
+    /// Operations that span partitions.
+    var coordinators = SlotTable<Coordinator>()
+    /// The coordinators that are dispatching parts, and whether each needs another pass.
+    var advancing: [UInt64: Bool] = [:]
+    /// The running PartiQL requests.
+    var statements = RunningStatements()
+    /// Responses that wait for a log entry to be applied.
+    var pending = SlotTable<PendingResponse>()
+    /// The starts and ends of waits for log entries, if the host records them.
+    var waits: [WaitRecord] = []
+    var changes = TableChangeQueue()
+    /// Writes whose acknowledgement waits for the global indexes, in immediate mode.
+    var unindexed: [UnindexedWrite] = []
+    /// Changes of tables whose response waits for their completion, in immediate mode.
+    var tableWaits: [TableWait] = []
+    /// Deliveries of pending changes that wait for their destinations.
+    var deliveries: [Delivery] = []
+    /// Outcome counters for the transactions that involved this node.
+    var transactions = TransactionCounts()
+    /// Partitions with used idempotency tokens that are not yet in their log.
+    var unrecordedTokens: Set<PartitionID> = []
+    /// Replication batches that wait for a leader.
+    var heldBatches = HeldBatches()
+    /// Replication batches that wait for write capacity.
+    var throttledBatches = ThrottledBatches()
+    var leaderHints = LeaderHints()
+    /// Set while an operation is routed whose fence this node's copy of the catalog has reached.
+    var fencedVersion: UInt64?
+
+    /// Starts call IDs at `firstGeneration`, so that responses to an earlier process match no call.
+    init(firstGeneration: UInt32) { self.calls = SlotTable(firstGeneration: firstGeneration) }
+
+    /// Whether the node has reached its request limit.
+    var isFull: Bool {
+        self.calls.count + self.parked.count + self.coordinators.count + self.awaiting.count
+            + self.changes.waitingCount + self.unindexed.count + self.tableWaits.count
+            >= NodeLimits.requestsMax
+    }
+
+    var hasHeldResponses: Bool {
+        !self.unindexed.isEmpty || !self.tableWaits.isEmpty || !self.deliveries.isEmpty
+    }
+
+    /// Whether any request or batch is retried, or checked for its timeout, in each tick.
+    var needsEveryTick: Bool {
+        !self.parked.isEmpty || self.coordinators.count > 0 || self.hasHeldResponses
+            || !self.unrecordedTokens.isEmpty || !self.heldBatches.isEmpty || !self.throttledBatches.isEmpty
+    }
+
+    /// Registers a request to another node and returns the call ID that the response will carry.
+    mutating func registerCall(
+        _ node: NodeID,
+        _ kind: PeerCall.Kind,
+        in partition: PartitionID? = nil,
+        until deadline: Instant
+    ) -> UInt64 {
+        self.calls.insert(PeerCall(kind: kind, node: node, deadline: deadline, partition: partition))
+    }
+
+    mutating func park(_ operation: Operation, _ origin: Origin, until deadline: Instant) {
+        self.parked.append(Parked(operation: operation, origin: origin, deadline: deadline))
+    }
+
+    /// Removes and returns all parked operations.
+    mutating func takeParked() -> [Parked] {
+        guard !self.parked.isEmpty else { return [] }
+        defer { self.parked = [] }
+        return self.parked
+    }
+
+    mutating func hold(_ request: Awaiting) { self.awaiting.append(request) }
+
+    mutating func takeAwaiting() -> [Awaiting] {
+        guard !self.awaiting.isEmpty else { return [] }
+        defer { self.awaiting = [] }
+        return self.awaiting
+    }
+
+    /// Drops all requests except those waiting for a log entry or a held response.
+    ///
+    /// - Returns: The origins of the dropped requests.
+    mutating func abandonAll() -> [Origin] {
+        var origins = self.takeParked().map(\.origin) + self.takeAwaiting().map(\.origin)
+        origins += self.changes.abandonAll().map(\.origin)
+        for id in self.calls.ids(where: { _ in true }) {
+            switch self.calls.remove(id)?.kind {
+            case .operation(let origin, _, _), .fence(let origin, _, _): origins.append(origin)
+            case .checkName(let caller, _, _): origins.append(caller.origin)
+            case .part, .feed, .confirmReplica, .history, nil: break
+            }
+        }
+        for id in self.coordinators.ids(where: { _ in true }) {
+            if let origin = self.coordinators.remove(id)?.origin { origins.append(origin) }
+        }
+        return origins
+    }
+
+    func checkInvariants() -> [String] {
+        var broken = InvariantViolations()
+        broken.add(self.calls.checkInvariants(), of: "calls")
+        broken.add(self.coordinators.checkInvariants(), of: "coordinators")
+        broken.add(self.pending.checkInvariants(), of: "pending")
+        broken.expect(
+            self.parked.count <= NodeLimits.requestsMax,
+            "\(self.parked.count) requests are parked"
+        )
+        return broken.list
+    }
+}
+
+/// An outstanding request to another node.
+struct PeerCall {
+    enum Kind {
+        /// A forwarded operation, retried only if that cannot apply it twice.
+        case operation(Origin, Operation, retryUntil: Instant)
+        /// Part of an operation that spans partitions.
+        case part(coordinator: UInt64, part: Int)
+        /// A check that the table name is unused in a new replica's region.
+        indirect case checkName(CatalogRequest, RegionID, until: Instant)
+        /// A check that this region should still create a replica.
+        indirect case confirmReplica(GlobalTableID)
+        /// A request for the catalog's commit index; the operation is retried once that is applied.
+        case fence(Origin, Operation, retryUntil: Instant)
+        /// Part of a batch for a global index or a child partition.
+        indirect case feed(FeedPartID)
+        /// One query of a stale read's lookup.
+        case history(UInt64, part: Int)
+    }
+
+    var kind: Kind
+    var node: NodeID
+    var deadline: Instant
+    /// The partition that is to do the work.
+    var partition: PartitionID?
+}

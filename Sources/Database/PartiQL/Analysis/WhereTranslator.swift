@@ -1,0 +1,353 @@
+import DataModel
+
+/// Translates a `WHERE` clause into a condition expression and extracts its key predicates.
+///
+/// Errors follow DynamoDB's order: left to right, an operator before its operands, and a call after
+/// its arguments. The expression parser checks the operands later, in PartiQL mode.
+struct WhereTranslator {
+    var values: LiteralTranslator
+    private(set) var clause = TranslatedClause("w")
+
+    static func read(
+        _ term: Term,
+        _ values: inout LiteralTranslator
+    ) throws(StatementError) -> WhereCondition {
+        var reader = WhereTranslator(values: values)
+        guard reader.isCondition(term), !reader.isSize(term) else {
+            throw StatementError(
+                "WHERE clause must contain an expression that resolves to a boolean",
+                at: term.span
+            )
+        }
+        let logic = try reader.condition(term)
+        values = reader.values
+        return WhereCondition(clause: reader.clause, logic: logic)
+    }
+
+    private func isSize(_ term: Term) -> Bool {
+        if case .call(let name, _) = term.shape { name.elementsEqual("size".utf8) } else { false }
+    }
+
+    /// Whether a term could hold or not; paths, values and bare words cannot.
+    private func isCondition(_ term: Term) -> Bool {
+        switch term.shape {
+        case .infix, .between, .isType, .call, .unsupported, .prefix, .statement, .missing: true
+        case .text, .number, .bool, .null, .ion, .name, .path, .parameter, .list, .bag,
+            .structure:
+            false
+        }
+    }
+
+    // MARK: Conditions
+
+    private mutating func condition(_ term: Term) throws(StatementError) -> KeyPredicate {
+        switch term.shape {
+        case .infix(.and, let left, let right):
+            try self.checkConditions(left, right)
+            let first = try self.parenthesized(left, ifIs: .or)
+            self.clause.append(" AND ")
+            return .and(first, try self.parenthesized(right, ifIs: .or))
+        case .infix(.or, let left, let right):
+            try self.checkConditions(left, right)
+            let first = try self.condition(left)
+            self.clause.append(" OR ")
+            return .or(first, try self.condition(right))
+        case .prefix(.not, let inner): return try self.negation(inner)
+        case .infix(let symbol, let left, let right):
+            return try self.comparison(symbol, left, right)
+        case .between(let value, let low, let high): return try self.between(value, low, high)
+        case .isType(let value, let type): return try self.typeTest(value, type)
+        default:
+            let before = self.clause.names.count
+            let paths = try self.operand(term)
+            return Self.beginsWithPredicate(term, paths, self.clause, before) ?? Self.nonKeyPredicate(paths)
+        }
+    }
+
+    private func checkConditions(_ left: Term, _ right: Term) throws(StatementError) {
+        for term in [left, right] where !self.isCondition(term) {
+            throw StatementError("The arguments to AND/OR must be Expressions", at: term.span)
+        }
+    }
+
+    /// A condition that needs parentheses when it is of a looser operator, or of another `AND`.
+    private mutating func parenthesized(
+        _ term: Term,
+        ifIs loose: Operator
+    ) throws(StatementError) -> KeyPredicate {
+        guard case .infix(loose, _, _) = term.shape else { return try self.condition(term) }
+        self.clause.append("(")
+        let logic = try self.condition(term)
+        self.clause.append(")")
+        return logic
+    }
+
+    private mutating func negation(_ inner: Term) throws(StatementError) -> KeyPredicate {
+        guard self.isCondition(inner) else {
+            throw StatementError(
+                "The argument to NOT must be a Type or Expression",
+                at: inner.span
+            )
+        }
+        self.clause.append("NOT ")
+        switch inner.shape {
+        case .infix(.and, _, _), .infix(.or, _, _):
+            self.clause.append("(")
+            let logic = try self.condition(inner)
+            self.clause.append(")")
+            return .filter(names: logic.names)
+        default:
+            let logic = try self.condition(inner)
+            return .other(names: logic.names, nested: logic.nested)
+        }
+    }
+
+    // MARK: Comparisons
+
+    private mutating func comparison(
+        _ symbol: Operator,
+        _ left: Term,
+        _ right: Term
+    ) throws(StatementError) -> KeyPredicate {
+        switch symbol {
+        case .equal, .notEqual, .less, .lessOrEqual, .greater, .greaterOrEqual: break
+        case .isIn: return try self.membership(left, right)
+        default: throw self.unsupported(symbol, at: left.span)
+        }
+        let valuesBefore = self.clause.values.count
+        let first = try self.operand(left)
+        self.clause.append(" \(symbol.rawValue) ")
+        let second = try self.operand(right)
+        let paths = first + second
+        let value = self.clause.values.count == valuesBefore + 1 ? self.clause.values.last : nil
+        if let value, paths.count == 1, paths[0].steps.isEmpty,
+            left.isPath && right.isValue || left.isValue && right.isPath,
+            let bounds = Self.bounds(symbol, value, isMirrored: !left.isPath)
+        {
+            return .bounds(name: paths[0].attribute, bounds)
+        }
+        return left.isPath && right.isPath
+            ? .filter(names: paths.map(\.attribute)) : Self.nonKeyPredicate(paths)
+    }
+
+    /// Returns a predicate on these paths that cannot be a key condition.
+    private static func nonKeyPredicate(_ paths: [AttributePath]) -> KeyPredicate {
+        let nested = paths.filter { !$0.steps.isEmpty }
+        return .other(names: paths.map(\.attribute), nested: nested.map(\.attribute))
+    }
+
+    private static func bounds(
+        _ symbol: Operator,
+        _ value: AttributeValue,
+        isMirrored: Bool
+    ) -> SortKeyBounds? {
+        switch symbol {
+        case .equal: .equal(value)
+        case .less: isMirrored ? .greater(value) : .less(value)
+        case .lessOrEqual: isMirrored ? .greaterOrEqual(value) : .lessOrEqual(value)
+        case .greater: isMirrored ? .less(value) : .greater(value)
+        case .greaterOrEqual: isMirrored ? .lessOrEqual(value) : .greaterOrEqual(value)
+        default: nil
+        }
+    }
+
+    private mutating func membership(
+        _ value: Term,
+        _ members: Term
+    ) throws(StatementError) -> KeyPredicate {
+        guard case .list(let terms) = members.shape, !terms.isEmpty else {
+            throw StatementError(
+                "IN takes a list with at least one member: a IN [1, 2]",
+                at: members.span
+            )
+        }
+        let valuesBefore = self.clause.values.count
+        var paths = try self.operand(value)
+        self.clause.append(" IN (")
+        for (index, term) in terms.enumerated() {
+            if index > 0 { self.clause.append(", ") }
+            paths += try self.operand(term)
+        }
+        self.clause.append(")")
+        let found = Array(self.clause.values.dropFirst(valuesBefore))
+        if value.isPath, paths[0].steps.isEmpty, terms.allSatisfy(\.isValue) {
+            return .isIn(name: paths[0].attribute, found)
+        }
+        return Self.nonKeyPredicate(paths)
+    }
+
+    private mutating func between(
+        _ value: Term,
+        _ low: Term,
+        _ high: Term
+    ) throws(StatementError) -> KeyPredicate {
+        let valuesBefore = self.clause.values.count
+        var paths = try self.operand(value)
+        self.clause.append(" BETWEEN ")
+        paths += try self.operand(low)
+        self.clause.append(" AND ")
+        paths += try self.operand(high)
+        let found = Array(self.clause.values.dropFirst(valuesBefore))
+        if value.isPath, paths[0].steps.isEmpty, low.isValue, high.isValue {
+            return .bounds(name: paths[0].attribute, .between(found[0], found[1]))
+        }
+        return Self.nonKeyPredicate(paths)
+    }
+
+    // MARK: Types
+
+    /// Translates an `IS` test, and rejects the types that DynamoDB does not support.
+    private mutating func typeTest(
+        _ value: Term,
+        _ type: TypeName
+    ) throws(StatementError) -> KeyPredicate {
+        guard value.isPath || self.isLiteral(value) else {
+            throw StatementError(
+                "The left hand side argument to IS must be a Variable Reference, Literal, or Path",
+                at: value.span
+            )
+        }
+        guard let code = type.code else {
+            throw self.values.failure(
+                "Unsupported data type for IS operator: \(type.typeName). Supported data types are "
+                    + "[MISSING, NULL, BOOLEAN, BLOB, STRING, NUMERIC, STRUCT, TUPLE, LIST]",
+                at: value.span
+            )
+        }
+        self.clause.append(code.isEmpty ? "attribute_not_exists(" : "attribute_type(")
+        let paths = try self.operand(value)
+        if !code.isEmpty {
+            self.clause.append(", ")
+            self.clause.append(value: .string(Array(code.utf8)))
+        }
+        self.clause.append(")")
+        return Self.nonKeyPredicate(paths)
+    }
+
+    private func isLiteral(_ term: Term) -> Bool {
+        switch term.shape {
+        case .text, .number, .bool, .null, .list, .bag, .structure: true
+        default: false
+        }
+    }
+
+    // MARK: Operands
+
+    private func unsupported(_ symbol: Operator, at span: Range<Int>) -> StatementError {
+        StatementError(
+            "Unsupported operator in Condition Expression. Operator: \(symbol.rawValue)",
+            at: span
+        )
+    }
+
+    /// Writes an operand.
+    ///
+    /// - Returns: the paths in it.
+    private mutating func operand(_ term: Term) throws(StatementError) -> [AttributePath] {
+        if let path = try self.values.path(term) {
+            self.clause.append(path)
+            return [path]
+        }
+        if let value = try self.values.value(term) {
+            self.clause.append(value: value)
+            return []
+        }
+        switch term.shape {
+        case .call(let name, let arguments): return try self.call(name, arguments, term.span)
+        case .missing:
+            throw StatementError("MISSING must be compared using IS operator", at: term.span)
+        case .prefix(let symbol, _) where symbol != .not:
+            throw self.unsupported(symbol, at: term.span)
+        case .infix(let symbol, _, _) where !symbol.isBoolean:
+            throw self.unsupported(symbol, at: term.span)
+        case .prefix, .infix, .between, .isType:
+            // The condition's Boolean result is the operand.
+            self.clause.append("(")
+            let logic = try self.condition(term)
+            self.clause.append(")")
+            return logic.names.map { AttributePath(attribute: $0) }
+        case .unsupported(let name):
+            let name = String(decoding: name, as: UTF8.self)
+            throw self.values.failure("Unsupported token in expression: \(name)", at: term.span)
+        case .statement:
+            throw StatementError("A SELECT can only stand in EXISTS()", at: term.span)
+        case .text, .number, .bool, .null, .ion, .name, .path, .parameter, .list, .bag,
+            .structure:
+            preconditionFailure("a value or a path")
+        }
+    }
+
+    private static let functions = [
+        "attribute_exists", "attribute_not_exists", "attribute_type", "begins_with", "contains",
+        "size", "list_append", "if_not_exists",
+    ].map { Array($0.utf8) }
+
+    private mutating func call(
+        _ name: [UInt8],
+        _ arguments: [Term],
+        _ span: Range<Int>
+    ) throws(StatementError) -> [AttributePath] {
+        let function = String(decoding: name, as: UTF8.self)
+        self.clause.append(function + "(")
+        var paths: [AttributePath] = []
+        for (index, argument) in arguments.enumerated() {
+            if index > 0 { self.clause.append(", ") }
+            paths += try self.operand(argument)
+        }
+        self.clause.append(")")
+        guard Self.functions.contains(name) else {
+            throw self.values.failure("Unrecognized function: \(function)", at: span)
+        }
+        return paths
+    }
+
+    /// `begins_with(attribute, value)` as a key condition could have it.
+    private static func beginsWithPredicate(
+        _ term: Term,
+        _ paths: [AttributePath],
+        _ clause: TranslatedClause,
+        _ namesBefore: Int
+    ) -> KeyPredicate? {
+        guard case .call(let name, let arguments) = term.shape,
+            name.elementsEqual("begins_with".utf8), arguments.count == 2, arguments[0].isPath,
+            paths.count == 1, paths[0].steps.isEmpty, clause.names.count == namesBefore + 1,
+            arguments[1].isValue, let value = clause.values.last
+        else { return nil }
+        return .bounds(name: paths[0].attribute, .beginsWith(value))
+    }
+
+}
+
+extension TypeName {
+    /// The DynamoDB type code: empty for `MISSING`, and nil for an unsupported type.
+    fileprivate var code: String? {
+        switch String(decoding: self.word, as: UTF8.self) {
+        case "missing": ""
+        case "null": "NULL"
+        case "bool", "boolean": "BOOL"
+        case "blob": "B"
+        case "string": "S"
+        case "numeric": "N"
+        case "struct", "tuple": "M"
+        case "list": "L"
+        default: nil
+        }
+    }
+
+    /// The type's name in DynamoDB's error message.
+    fileprivate var typeName: String {
+        let word = String(decoding: self.word, as: UTF8.self)
+        let name =
+            switch word {
+            case "int": "integer"
+            case "integer2", "int2": "smallint"
+            case "int4": "integer4"
+            case "int8", "bigint": "integer8"
+            case "dec": "decimal"
+            case "char": "character"
+            case "varchar": "characterVarying"
+            default: word
+            }
+        return name.prefix(1).uppercased() + name.dropFirst() + "Type"
+    }
+}

@@ -1,0 +1,177 @@
+public import DataModel
+
+/// The access plan of a SELECT.
+///
+/// If every branch of `WHERE` fixes a partition key and has at most one sort key condition, the
+/// branches are read in sequence. Otherwise the table is scanned. These rules were measured against
+/// DynamoDB (ExtendDB/extenddb and nubo-db/dynoxide, October and November 2026).
+public struct ReadPlan: Equatable, Sendable {
+    /// The key lookups, or nil for a scan.
+    public var branches: [KeyBranch]?
+    /// Whether the condition has predicates beyond the key lookups.
+    public var isFiltered: Bool
+    /// The items of one partition key come in descending order.
+    public var isDescending = false
+
+    private static let branchesMax = 50
+
+    /// Plans a read of what has these keys: the table, or the index that is named.
+    public init(
+        _ selection: SelectStatement,
+        keys: KeySchema,
+        isIndex: Bool
+    ) throws(StatementError) {
+        let logic = selection.condition?.logic
+        if let name = logic?.nested.first(where: keys.isKey) {
+            throw StatementError(
+                "Key attributes must be scalars; list random access '[]' and map lookup '.' are "
+                    + "not allowed: Key \(Self.text(name))"
+            )
+        }
+        if let term = selection.order.first(where: { !keys.isKey($0.attribute) }) {
+            throw StatementError(
+                "Attribute \(Self.text(term.attribute)) in ORDER BY clause must be part of the "
+                    + "primary key"
+            )
+        }
+        self.isFiltered = logic.map { !Self.usesOnlyKeys($0, keys) } ?? false
+        guard let logic else { return }
+        let found = try KeyBranches(logic, keys: keys)
+        for branch in found.branches { try Self.checkTypes(branch, keys) }
+        if !selection.order.isEmpty, !isIndex {
+            try Self.checkOrder(selection.order, found, keys)
+        }
+        guard found.isKeyed else { return }
+        try Self.checkOverlap(found.branches, keys)
+        guard found.branches.count <= Self.branchesMax else { throw .tooManyReads }
+        self.branches = Self.sorted(found.branches, selection.order, keys)
+        self.isDescending = Self.isDescending(selection.order, keys)
+    }
+
+    private static func text(_ name: [UInt8]) -> String { String(decoding: name, as: UTF8.self) }
+
+    /// Whether nothing is left for a filter.
+    private static func usesOnlyKeys(_ logic: KeyPredicate, _ keys: KeySchema) -> Bool {
+        switch logic {
+        case .and(let left, let right), .or(let left, let right):
+            self.usesOnlyKeys(left, keys) && self.usesOnlyKeys(right, keys)
+        case .bounds(let name, _), .isIn(let name, _): keys.isKey(name)
+        case .other, .filter: false
+        }
+    }
+
+    /// Returns the only branch if it selects one item by its full key without a filter.
+    public func singleItemBranch(keys: KeySchema) -> KeyBranch? {
+        guard let branches = self.branches, branches.count == 1, !self.isFiltered else {
+            return nil
+        }
+        if keys.sortKey == nil { return branches[0] }
+        if case .equal = branches[0].sort { return branches[0] }
+        return nil
+    }
+
+    // MARK: Validation
+
+    private static func checkTypes(
+        _ branch: KeyBranch,
+        _ keys: KeySchema
+    ) throws(StatementError) {
+        if let sortKey = keys.sortKey {
+            let isPrefix = if case .beginsWith = branch.sort { true } else { false }
+            for value in branch.sort.values { try StatementError.check(value.type, sortKey) }
+            guard !isPrefix || sortKey.type == .string else { throw .keyType(sortKey) }
+        }
+        try StatementError.check(branch.partition.type, keys.partitionKey)
+    }
+
+    private static func checkOrder(
+        _ order: [OrderTerm],
+        _ found: KeyBranches,
+        _ keys: KeySchema
+    ) throws(StatementError) {
+        guard found.isKeyed else {
+            throw StatementError(
+                "Must have at least one non-optional hash key condition in WHERE clause when using "
+                    + "ORDER BY clause."
+            )
+        }
+        let isOne = found.branches.allSatisfy { $0.partition == found.branches[0].partition }
+        guard isOne || order.contains(where: { $0.attribute == keys.partitionKey.name }) else {
+            throw StatementError(
+                "Must have hash key in ORDER BY clause when more than one hash key condition "
+                    + "specified in WHERE clause."
+            )
+        }
+    }
+
+    /// Rejects branches that could return an item twice.
+    private static func checkOverlap(
+        _ branches: [KeyBranch],
+        _ keys: KeySchema
+    ) throws(StatementError) {
+        // An oversized key is rejected when its branch is read.
+        let ranges = branches.compactMap { branch in
+            try? KeyBounds(keys, partition: branch.partition, sort: branch.sort)
+        }.filter { !$0.isEmpty }.sorted { ByteOrder.isLess($0.from, $1.from) }
+        for (one, next) in zip(ranges, ranges.dropFirst())
+        where ByteOrder.isLess(next.from, one.to) {
+            throw StatementError(
+                "Overlapping conditions with range keys are not supported in where clause"
+            )
+        }
+    }
+
+    // MARK: Order
+
+    /// By the value of the partition key, then by the sort key.
+    private static func sorted(
+        _ branches: [KeyBranch],
+        _ order: [OrderTerm],
+        _ keys: KeySchema
+    ) -> [KeyBranch] {
+        let term = order.first { $0.attribute == keys.partitionKey.name }
+        let arePartitionsDescending = term?.isDescending ?? false
+        let areItemsDescending = self.isDescending(order, keys)
+        let ranges = branches.map { branch in
+            (try? KeyBounds(keys, partition: branch.partition, sort: branch.sort))?.from ?? []
+        }
+        let positions = branches.indices.sorted { left, right in
+            switch branches[left].partition.order(against: branches[right].partition) {
+            case .less: !arePartitionsDescending
+            case .greater: arePartitionsDescending
+            case .equal, nil:
+                areItemsDescending
+                    ? ByteOrder.isLess(ranges[right], ranges[left])
+                    : ByteOrder.isLess(ranges[left], ranges[right])
+            }
+        }
+        return positions.map { branches[$0] }
+    }
+
+    /// Whether to read in descending order, which is the default if `ORDER BY` omits the sort key.
+    private static func isDescending(_ order: [OrderTerm], _ keys: KeySchema) -> Bool {
+        guard !order.isEmpty else { return false }
+        return order.first { $0.attribute == keys.sortKey?.name }?.isDescending ?? true
+    }
+}
+
+extension StatementError {
+    static func keyType(_ key: KeyAttribute) -> StatementError {
+        let name = String(decoding: key.name, as: UTF8.self)
+        var error = StatementError(
+            "Key attribute's data type should match its data type in table's schema: Key \(name)"
+        )
+        error.isKeyTypeMismatch = true
+        return error
+    }
+
+    /// Rejects a value whose type does not match a key attribute.
+    static func check(_ type: AttributeType, _ key: KeyAttribute) throws(StatementError) {
+        guard type != key.type.attributeType else { return }
+        guard ScalarKeyType(type) == nil else { throw self.keyType(key) }
+        throw StatementError(
+            "Key value must be of type S, N, or B. Key name: "
+                + "\(String(decoding: key.name, as: UTF8.self)), Key type: \(type.code)"
+        )
+    }
+}

@@ -1,0 +1,116 @@
+public import DataModel
+public import Primitives
+
+/// The data that a write command carries so that indexes can be updated without reading the
+/// replaced item.
+///
+/// Only partitions with indexes log it; see ``Partition/indexKeyNames``.
+struct IndexWriteInfo: Equatable, Sendable {
+    /// The change in one local index's entry count and size.
+    struct LocalDelta: Equatable, Sendable {
+        var items: Int
+        var bytes: Int
+    }
+
+    /// The index key attributes of the replaced item, or nil if there was none.
+    var former: Item?
+    /// One for each local index.
+    var locals: [LocalDelta] = []
+    /// The item collection's size after this write, including local index entries; nil without
+    /// local indexes.
+    var collection: UInt64?
+
+    func encode(into writer: inout ByteWriter) {
+        writer.optional(self.former) { $0.block($1.bytes) }
+        writer.varint(UInt64(self.locals.count))
+        for delta in self.locals {
+            writer.signedVarint(delta.items)
+            writer.signedVarint(delta.bytes)
+        }
+        writer.optional(self.collection) { $0.varint($1) }
+    }
+
+    init(former: Item?) { self.former = former }
+
+    init(from reader: inout ByteReader) throws(DecodingError) {
+        self.former = try reader.bool() ? Item(trusted: try reader.block()) : nil
+        for _ in 0..<(try reader.count()) {
+            self.locals.append(LocalDelta(items: try reader.signedVarint(), bytes: try reader.signedVarint()))
+        }
+        self.collection = try reader.optionalVarint()
+    }
+}
+
+/// The capacity that a write consumes in one index.
+public struct IndexUnits: Equatable, Sendable {
+    public var index: String
+    public var isLocal: Bool
+    public var units: Int
+    /// The metered bytes of a vector index, which takes no units; zero for other indexes.
+    public var vectorBytes = 0
+    /// The key of the global index entry, known only on the leader that evaluated the write.
+    public internal(set) var entry: (index: TableID, key: [UInt8])?
+
+    public static func == (lhs: Self, rhs: Self) -> Bool {
+        (lhs.index, lhs.isLocal, lhs.units, lhs.vectorBytes)
+            == (rhs.index, rhs.isLocal, rhs.units, rhs.vectorBytes)
+    }
+
+    public init(index: String, isLocal: Bool, units: Int) {
+        self.index = index
+        self.isLocal = isLocal
+        self.units = units
+    }
+
+    public init(index: String, vectorBytes: Int) {
+        self.init(index: index, isLocal: false, units: 0)
+        self.vectorBytes = vectorBytes
+    }
+}
+
+/// The entry count and size of one local index in one partition.
+public struct LocalIndexCounts: Equatable, Sendable {
+    public internal(set) var items: UInt64 = 0
+    public internal(set) var bytes: UInt64 = 0
+
+    public init() {}
+}
+
+/// A global index that a partition feeds from its log, beginning at ``start``.
+///
+/// This is replicated partition state, not catalog state, because the leader must know exactly
+/// which commands need the replaced index keys.
+public struct MaintainedIndex: Equatable, Sendable {
+    public let id: TableID
+    public let definition: IndexDefinition
+    /// The log index at which maintenance began.
+    public let start: UInt64
+    /// Every change up to this log entry is in the index, once it is backfilled.
+    public internal(set) var cursor: UInt64
+    /// Whether the index has all items that existed at ``start``.
+    public internal(set) var isBackfilled: Bool
+
+    func encode(into writer: inout ByteWriter) {
+        writer.varint(self.id.number)
+        self.definition.encode(into: &writer)
+        writer.varint(self.start)
+        writer.varint(self.cursor)
+        writer.bool(self.isBackfilled)
+    }
+
+    init(id: TableID, definition: IndexDefinition, start: UInt64, isBackfilled: Bool) {
+        self.id = id
+        self.definition = definition
+        self.start = start
+        self.cursor = start
+        self.isBackfilled = isBackfilled
+    }
+
+    init(from reader: inout ByteReader) throws(DecodingError) {
+        self.id = TableID(try reader.varint())
+        self.definition = try IndexDefinition(from: &reader)
+        self.start = try reader.varint()
+        self.cursor = try reader.varint()
+        self.isBackfilled = try reader.bool()
+    }
+}

@@ -1,0 +1,89 @@
+import DataModel
+import Primitives
+
+/// An item's old image, encoded as a difference from its new image.
+///
+/// Most writes leave most bytes unchanged, and the same log entry already holds the new image.
+struct OldImageDiff: Equatable, Sendable {
+    /// The lengths of the prefix and suffix that both images share.
+    private let prefixLength: Int
+    private let suffixLength: Int
+    private let between: [UInt8]
+
+    /// The approximate encoded size.
+    var size: Int { 4 + self.between.count }
+
+    init(_ old: ItemRecord, before new: ItemRecord) {
+        (self.prefixLength, self.suffixLength, self.between) = old.withImage { old in
+            new.withImage { new in
+                let front = Self.commonPrefixLength(old, new)
+                let back = Self.commonSuffixLength(old, new, atMost: min(old.count, new.count) - front)
+                let between = old[front..<old.count - back]
+                return (front, back, Array(UnsafeRawBufferPointer(rebasing: between)))
+            }
+        }
+    }
+
+    /// Reconstructs the old item from the version that replaced it.
+    func item(before new: ItemRecord) throws(StoreError) -> Item {
+        let bytes: [UInt8]? = new.withImage { new in
+            guard self.prefixLength <= new.count, self.suffixLength <= new.count - self.prefixLength else { return nil }
+            var bytes: [UInt8] = []
+            bytes.reserveCapacity(self.prefixLength + self.between.count + self.suffixLength)
+            bytes.append(contentsOf: UnsafeRawBufferPointer(rebasing: new[..<self.prefixLength]))
+            bytes.append(contentsOf: self.between)
+            bytes.append(
+                contentsOf: UnsafeRawBufferPointer(rebasing: new[(new.count - self.suffixLength)...])
+            )
+            return bytes
+        }
+        guard let bytes else { throw .corrupt("a former item that is longer than its successor") }
+        return Item(trusted: bytes)
+    }
+
+    // MARK: Common prefix and suffix
+
+    private static func commonPrefixLength(
+        _ old: UnsafeRawBufferPointer,
+        _ new: UnsafeRawBufferPointer
+    ) -> Int {
+        let most = min(old.count, new.count)
+        var count = 0
+        while count + 8 <= most, self.word(old, count) == self.word(new, count) { count += 8 }
+        while count < most, old[count] == new[count] { count += 1 }
+        return count
+    }
+
+    private static func commonSuffixLength(
+        _ old: UnsafeRawBufferPointer,
+        _ new: UnsafeRawBufferPointer,
+        atMost most: Int
+    ) -> Int {
+        var count = 0
+        while count + 8 <= most,
+            self.word(old, old.count - count - 8) == self.word(new, new.count - count - 8)
+        {
+            count += 8
+        }
+        while count < most, old[old.count - count - 1] == new[new.count - count - 1] { count += 1 }
+        return count
+    }
+
+    private static func word(_ bytes: UnsafeRawBufferPointer, _ offset: Int) -> UInt64 {
+        bytes.loadUnaligned(fromByteOffset: offset, as: UInt64.self)
+    }
+
+    // MARK: Coding
+
+    func encode(into writer: inout ByteWriter) {
+        writer.varint(UInt64(self.prefixLength))
+        writer.varint(UInt64(self.suffixLength))
+        writer.block(self.between)
+    }
+
+    init(from reader: inout ByteReader) throws(DecodingError) {
+        self.prefixLength = Int(clamping: try reader.varint())
+        self.suffixLength = Int(clamping: try reader.varint())
+        self.between = try reader.block()
+    }
+}

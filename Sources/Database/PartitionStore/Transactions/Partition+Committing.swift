@@ -1,0 +1,127 @@
+public import GlobalReplication
+public import Primitives
+
+/// The data that a transaction's home partition records with the commit decision.
+public struct CommitDetails: Equatable, Sendable {
+    /// The other partitions that hold intents of the transaction.
+    public var others: [PartitionID]
+    public var token: TokenUse?
+    /// For each action of the whole transaction; see ``TokenRecord/readUnits``.
+    public var readUnits: [Int]
+
+    public init(others: [PartitionID], token: TokenUse?, readUnits: [Int]) {
+        self.others = others
+        self.token = token
+        self.readUnits = readUnits
+    }
+}
+
+/// The result of resolving a transaction's write intents.
+public enum IntentResolution: Sendable {
+    /// The proposals to append in order, and each key's timestamp in intent order (nil if
+    /// unchanged).
+    case proposals([Proposal], [HybridTimestamp?])
+    /// The partition holds no intents of the transaction.
+    case absent
+}
+
+extension Partition {
+    /// Returns the transactions whose intents have been unresolved for at least `age`.
+    public func abandonedTransactions(now: Instant, age: Nanoseconds) -> [PreparedTransaction] {
+        guard !self.pending.intents.isEmpty else { return [] }
+        return self.pending.intents.transactions.filter {
+            // A future time predates a machine restart, which resets the monotonic clock.
+            $0.since > now || now.since($0.since) >= age
+        }
+    }
+
+    /// Whether the partition has neither applied nor proposed intents.
+    public var hasNoIntents: Bool { self.intents.isEmpty && self.pending.intents.isEmpty }
+
+    /// Turns a transaction's intents in this partition into writes.
+    ///
+    /// With `details`, this is the commit decision itself, which the home partition makes once and
+    /// only while it holds the intents. Timestamps, counters and index data are computed now.
+    /// `writes` is the number of items that the transaction changes, if known. All parts use
+    /// `decidedAt` as their restore time, so that no restore contains half a transaction.
+    public func evaluate(
+        committing id: TransactionID,
+        writes: UInt8?,
+        _ details: CommitDetails?,
+        decidedAt: WallTime? = nil,
+        _ clocks: inout Clocks,
+        _ store: any Store
+    ) throws(StoreError) -> IntentResolution {
+        precondition(self.isLeading, "only a leader decides")
+        let others = self.bug == .commitOfAnother ? self.pending.intents.transactions.first : nil
+        guard let prepared = self.pending.intents[id] ?? others else { return .absent }
+        var changes = TransactionCommandBuilder(after: self.pending.totals)
+        if let details { self.addCommitRecord(details, on: id, writes: writes, to: &changes.command, clocks) }
+        var proposals: [Proposal] = []
+        var timestamps: [HybridTimestamp?] = []
+        for key in prepared.keys {
+            guard let intent = self.pending.intents[key] else { continue }
+            changes.command.removedIntents.append(key)
+            var timestamp: HybridTimestamp?
+            if let change = TransactionItemChange(key, intent) {
+                timestamp = try self.addWrite(
+                    change,
+                    replacing: try self.latestVersion(key, store).record,
+                    TransactionTag(id, writes: writes ?? intent.transaction.writes),
+                    to: &changes,
+                    &clocks,
+                    store
+                )
+            }
+            timestamps.append(timestamp)
+            if changes.bytes > TransactionLimits.entryBytes {
+                proposals.append(changes.takeProposal())
+            }
+        }
+        if !changes.command.removedIntents.isEmpty { proposals.append(changes.takeProposal()) }
+        for position in proposals.indices { proposals[position].decidedAt = decidedAt }
+        return .proposals(proposals, timestamps)
+    }
+
+    private func addCommitRecord(
+        _ details: CommitDetails,
+        on id: TransactionID,
+        writes: UInt8?,
+        to command: inout TransactionCommand,
+        _ clocks: Clocks
+    ) {
+        let decision = TransactionDecision(
+            isCommitted: true,
+            others: details.others,
+            writes: writes ?? 0,
+            at: RecordedAt(clocks)
+        )
+        command.records.append(
+            .init(key: PartitionKeys.decision(self.id, id), value: decision.encoded())
+        )
+        guard let token = details.token else { return }
+        command.records.append(self.tokenWrite(of: token, by: id, readUnits: details.readUnits, clocks))
+    }
+
+    /// Returns a proposal that aborts a transaction and removes its intents.
+    ///
+    /// When recovering abandoned intents, the home partition records the abort even if it has no
+    /// intents yet, so that a late prepare is rejected.
+    public func evaluate(
+        cancelling id: TransactionID,
+        recordsAbort: Bool,
+        _ clocks: Clocks
+    ) -> Proposal? {
+        precondition(self.isLeading, "only a leader decides")
+        var command = TransactionCommand()
+        command.removedIntents = self.pending.intents[id]?.keys ?? []
+        if recordsAbort {
+            let decision = TransactionDecision(isCommitted: false, at: RecordedAt(clocks))
+            command.records.append(
+                .init(key: PartitionKeys.decision(self.id, id), value: decision.encoded())
+            )
+        }
+        guard !command.removedIntents.isEmpty || !command.records.isEmpty else { return nil }
+        return command.proposal
+    }
+}

@@ -1,0 +1,143 @@
+import DataModel
+import GlobalReplication
+public import Primitives
+
+/// The bounds of transactions in a partition.
+public enum TransactionLimits {
+    /// The size after which a transaction continues in another log entry.
+    public static let entryBytes = 4 << 20
+    /// The most that a transaction may write to one partition, which is all that a leader can
+    /// append at once.
+    public static let shareBytes = 16 << 20
+    /// The minimum retention of transaction decisions and idempotency tokens.
+    public static let retention: Nanoseconds = .seconds(600)
+}
+
+/// A transaction's put or delete of one item.
+struct TransactionItemChange {
+    var key: ItemKey
+    /// The new item, or nil for a delete.
+    var image: [UInt8]?
+    var size: Int
+    /// The version against which the transaction was evaluated.
+    var readVersion: VersionVector?
+
+    init(_ key: ItemKey, _ new: SizedItem?, readVersion: VersionVector?) {
+        self.key = key
+        self.image = new?.item.bytes
+        self.size = new?.size ?? 0
+        self.readVersion = readVersion
+    }
+
+    /// Creates the change from an intent, or returns nil if the intent writes nothing.
+    init?(_ key: ItemKey, _ intent: WriteIntent) {
+        self.key = key
+        self.readVersion = intent.readVersion
+        switch intent.change {
+        case .none: return nil
+        case .put(let image, let size):
+            self.image = image
+            self.size = size
+        case .delete:
+            self.image = nil
+            self.size = 0
+        }
+    }
+}
+
+/// Accumulates a transaction's writes into commands, carrying the running totals from one to the
+/// next.
+struct TransactionCommandBuilder {
+    var command = TransactionCommand()
+    private(set) var totals: ChangeTotals
+    /// Sizes of item collections, as far as they changed.
+    private(set) var collections: [[UInt8]: UInt64] = [:]
+    private(set) var bytes = 0
+    /// The encoded version that each write of the command replaces.
+    private var replaced: [[UInt8]?] = []
+
+    init(after totals: ChangeTotals) { self.totals = totals }
+
+    mutating func add(_ write: WriteCommand, replacing old: ItemRecord?) {
+        self.replaced.append(old?.bytes)
+        self.totals = write.totals
+        if let bytes = write.index?.collection {
+            self.collections[write.key.partitionPrefix] = bytes
+        }
+        self.bytes += WriteCommand.size(write.key, write.record)
+        self.bytes += write.index?.former?.bytes.count ?? 0
+        self.bytes += write.stream?.former?.size ?? 0
+        self.command.writes.append(write)
+    }
+
+    /// Returns the proposal of the current command; later changes go into a new one.
+    mutating func takeProposal() -> Proposal {
+        self.bytes = 0
+        var proposal = exchange(&self.command, with: TransactionCommand()).proposal
+        for (position, old) in exchange(&self.replaced, with: []).enumerated() {
+            proposal.changes[position].replaced = old
+        }
+        return proposal
+    }
+}
+
+extension Partition {
+    /// Assigns a timestamp to one item change and adds it to the command.
+    ///
+    /// A replicated version may have arrived since the transaction was prepared. The two are
+    /// concurrent, so the loser is recorded in the conflict ledger.
+    ///
+    /// - Returns: the timestamp, or nil if there was nothing to change.
+    func addWrite(
+        _ change: TransactionItemChange,
+        replacing old: ItemRecord?,
+        _ transaction: TransactionTag,
+        to changes: inout TransactionCommandBuilder,
+        _ clocks: inout Clocks,
+        _ store: any Store
+    ) throws(StoreError) -> HybridTimestamp? {
+        if change.image == nil, old?.isTombstone ?? true { return nil }
+        if let old { clocks.hybrid.observe(old.timestamp) }
+        var timestamp = clocks.nextTimestamp()
+        if timestamp == old?.timestamp { timestamp = clocks.nextTimestamp() }
+        if let old, timestamp <= old.timestamp, old.version == change.readVersion {
+            // The wall clock was set back. The write must still beat the version that it read.
+            timestamp = HybridTimestamp(time: old.timestamp.time + 1, region: self.region)
+        }
+        let record = ItemRecord(
+            key: change.key,
+            version: change.readVersion?.replaced(by: timestamp) ?? VersionVector(timestamp),
+            image: change.image,
+            size: change.size,
+            transaction: transaction
+        )
+        if let old {
+            let isConcurrent = record.version.isConcurrent(with: old.version)
+            let own = ConflictingWrite(record, committedAt: clocks.now)
+            let isLost = timestamp <= old.timestamp
+            if isLost || isConcurrent {
+                let conflict = self.conflictRecord(
+                    over: change.key,
+                    loser: isLost ? own : ConflictingWrite(old),
+                    winner: isLost ? ConflictingWrite(old) : own,
+                    isConcurrent ? .concurrent : .skewInversion,
+                    clocks
+                )
+                changes.command.conflicts.append(conflict)
+            }
+            if isLost { return timestamp }
+        }
+        let part = try self.indexInfo(
+            change.key,
+            replacing: old,
+            by: self.recordToStore(record),
+            pending: changes.collections,
+            store
+        )
+        changes.add(
+            self.writeCommand(change.key, record, replacing: old, part, changes.totals, clocks),
+            replacing: old
+        )
+        return timestamp
+    }
+}

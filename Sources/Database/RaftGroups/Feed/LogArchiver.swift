@@ -1,0 +1,66 @@
+public import PartitionStore
+import Primitives
+
+/// The leader's state while it copies a partition's log to the backup store.
+///
+/// Each leader writes its own files, starting at the recorded cursor. Overlap with a predecessor is
+/// harmless, and torn files need no repair. One block is in flight at a time.
+struct LogArchiver {
+    /// The file being appended to.
+    struct File {
+        var name: ArchiveFile
+        var begunAt: Instant
+        var bytes = 0
+    }
+
+    /// A block in flight, and the position and watermark that it reaches.
+    struct InFlightBlock {
+        var sequence: UInt64
+        var last: UInt64
+        var watermark: WallTime
+    }
+
+    let id: UInt64
+    /// The last log entry in the backup store.
+    var stored: UInt64
+    /// The last watermark that this leader has stored.
+    var watermark = WallTime(nanoseconds: 0)
+    var file: File?
+    var inFlight: InFlightBlock?
+    /// The index, value and time of the entry that last raised the watermark.
+    var raised: (index: UInt64, to: WallTime, at: Instant)?
+    /// The watermark that a caller is waiting for.
+    var requested = WallTime(nanoseconds: 0)
+    /// The time at which this leader learned that the table is being deleted.
+    var endsAt: WallTime?
+    /// The last write error, and the time of the retry.
+    var failure: (text: String, retryAt: Instant)?
+
+    /// Returns whether to raise the watermark, which happens more often while items change.
+    func isDue(hasChanges: Bool, now: Instant) -> Bool {
+        guard let raised = self.raised else { return true }
+        let interval = hasChanges ? GroupTiming.archiveBusy : GroupTiming.archiveIdle
+        return self.requested > raised.to || now.since(raised.at) >= interval
+    }
+
+    /// The file that the next block goes into.
+    func nextFile(of partition: PartitionID, term: UInt64, now: Instant) -> File {
+        if let file = self.file, file.bytes < GroupLimits.archiveFileBytes,
+            now.since(file.begunAt) < GroupTiming.archiveFile
+        {
+            return file
+        }
+        return File(name: ArchiveFile(partition, after: self.stored, term: term), begunAt: now)
+    }
+}
+
+/// A block to append to a file in the backup store.
+public struct ArchiveWrite: Equatable, Sendable {
+    public var archive: UInt64
+    public var file: ArchiveFile
+    /// Whether the block starts the file, replacing any existing file of that name.
+    public var isFirst: Bool
+    public var bytes: [UInt8]
+    /// Identifies the write in its response.
+    public var sequence: UInt64
+}

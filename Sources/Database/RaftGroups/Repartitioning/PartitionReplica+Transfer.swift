@@ -1,0 +1,235 @@
+import GlobalReplication
+public import PartitionStore
+import Placement
+public import Primitives
+import Raft
+
+/// Transfers a partition to its children during a split or merge.
+///
+/// The leader copies the records, streams the log, closes the partition, and sends the remaining
+/// changes.
+extension PartitionReplica {
+    // MARK: Catalog state
+
+    /// Sets the lineage without opening readers, as a new replica requires.
+    public func setLineage(_ lineage: ReplicaLineage) {
+        self.lineage = lineage
+        self.isRepartitioning = !lineage.children.isEmpty || lineage.isFilling || lineage.isRetired
+    }
+
+    public func updateLineage(_ lineage: ReplicaLineage, _ turn: inout Turn) {
+        self.setLineage(lineage)
+        guard self.isReadyLeader else { return }
+        self.openReaders(&turn)
+        turn.schedule.markDirty(self)
+    }
+
+    /// Whether indexes and regions have all changes, according to the catalog or the partition's
+    /// log.
+    var isFullyConsumed: Bool { self.lineage.isDischarged || self.partition.transfer?.isEmptied == true }
+
+    /// Starts or stops the transfer, and updates its record in the log, to match the catalog.
+    func reconcileTransfer(_ turn: inout Turn) {
+        guard self.isReadyLeader, !self.isSealed, self.partition.isLeading
+        else { return self.feed.transfer = nil }
+        let partition = self.partition
+        if let command = self.nextTransferCommand(partition) {
+            _ = try? self.propose(partition.proposal(command), &turn)
+        }
+        guard let transfer = partition.transfer, transfer.repartition == self.lineage.repartition,
+            partition.pending.transfer?.start == transfer.start
+        else { return self.feed.transfer = nil }
+        guard self.feed.transfer?.start != transfer.start else { return }
+        self.feed.transfer = ChildTransfer(transfer, now: turn.now)
+    }
+
+    /// Proposes the last entry of a split or merge again, in case the log rejected it.
+    public func resumeTransfer(_ turn: inout Turn) {
+        if self.partition.transfer?.isEmptied == false { self.reconcileTransfer(&turn) }
+    }
+
+    private func nextTransferCommand(_ partition: Partition) -> TransferCommand? {
+        let record = partition.pending.transfer
+        switch partition.pending.stage {
+        case .inheriting: return nil
+        case .closed: return self.lineage.isDischarged && record?.isEmptied == false ? .emptied : nil
+        case .open:
+            guard record?.repartition != self.lineage.repartition,
+                self.lineage.version >= record?.catalog ?? 0
+            else { return nil }
+            return self.lineage.repartition.map { .began($0, catalog: self.lineage.version) } ?? .abandoned
+        }
+    }
+
+    // MARK: Sending
+
+    /// Takes the leader's next step in a split or merge.
+    public func transferToChildren(_ turn: inout Turn) {
+        guard self.isReadyLeader else { return }
+        let stage = self.partition.stage
+        if self.readersStage != stage { self.openReaders(&turn) } else { self.reconcileTransfer(&turn) }
+        guard let reader = self.feed.transfer, reader.phase != .transferred else { return }
+        turn.schedule.flushLater(self)
+        if reader.inFlight == nil {
+            self.closeOrCheckpoint(reader, &turn)
+            do throws(StoreError) { try self.prepareTransferBatch(reader, &turn) } catch { turn.failure = error }
+        }
+        guard let flight = self.feed.transfer?.inFlight, flight.retryAt <= turn.now else { return }
+        self.feed.transfer?.inFlight?.retryAt = turn.now + GroupTiming.indexRetry
+        for (number, part) in flight.parts.enumerated() where part.state == .stalled {
+            let origin = FeedPartID(
+                source: self.id,
+                index: nil,
+                sequence: flight.sequence,
+                part: number
+            )
+            turn.emit(.feed(origin, .transfer(part.share), part.child, self))
+        }
+    }
+
+    /// Closes the partition if it is ready, or else records the transfer's cursor.
+    ///
+    /// The children must have just responded, because the keys are unavailable from the close until
+    /// they have the remaining changes.
+    private func closeOrCheckpoint(_ reader: ChildTransfer, _ turn: inout Turn) {
+        guard reader.phase == .following, self.partition.pending.stage == .open else { return }
+        let isResponsive = reader.acknowledgedAt.map { turn.now.since($0) <= GroupTiming.transferInterval } == true
+        if self.lineage.isClosing, reader.isCaughtUp, isResponsive,
+            self.recordTokens(&turn),
+            let closing = self.partition.closingProposal(cursor: reader.read, turn.clocks)
+        {
+            _ = try? self.propose(closing, &turn)
+            return
+        }
+        let isDue = turn.now.since(reader.recordedAt) >= GroupTiming.indexRecord
+        guard reader.recorded.map({ isDue && reader.read > $0 + 1 }) ?? true,
+            (try? self.propose(self.partition.proposal(.moved(upTo: reader.read)), &turn)) != nil
+        else { return }
+        self.feed.transfer?.recorded = reader.read
+        self.feed.transfer?.recordedAt = turn.now
+    }
+
+    /// Reads the next batch.
+    ///
+    /// An empty batch is sent too, as a heartbeat to the children.
+    private func prepareTransferBatch(_ reader: ChildTransfer, _ turn: inout Turn) throws(StoreError) {
+        guard
+            self.partition.stage == .closed
+                || self.partition.pending.stage == .open && reader.pausedUntil <= turn.now
+        else { return }
+        let partition = self.partition
+        let batch: TransferBatch
+        var next = ChildTransfer.Phase.following
+        if case .copying(let position) = reader.phase {
+            guard partition.storeCursor.index >= reader.start else { return }
+            let part = try partition.nextCopyChunk(
+                from: position,
+                bytesMax: GroupLimits.transferBatchBytes * turn.copySpeedup,
+                recordsMax: turn.settings.indexBackfillRecords,
+                turn.store
+            )
+            batch = part.transferBatch
+            if let position = part.next { next = .copying(position) }
+        } else {
+            batch = try self.changes(after: reader.read, partition)
+            // This turn's entries become readable in the next turn.
+            guard batch.upTo > reader.read || self.feed.transfer?.isCaughtUp == true else { return }
+            if batch.isLast { next = .transferred }
+        }
+        self.feed.transfer?.inFlight = ChildTransfer.InFlightBatch(
+            sequence: turn.nextBatchNumber(),
+            phase: next,
+            read: max(reader.read, batch.upTo),
+            parts: self.lineage.children.map { .init(child: $0.id, share: batch.restricted(to: $0.range)) }
+        )
+    }
+
+    private func changes(after read: UInt64, _ partition: Partition) throws(StoreError) -> TransferBatch {
+        let last = partition.transfer?.closedAt ?? self.raft.appliedIndex.value
+        var collector = TransferCollector(self.id, after: read, bytesMax: GroupLimits.batchBytes)
+        if read < last {
+            try self.feed.read(
+                from: read + 1,
+                through: LogIndex(last),
+                bytesMax: GroupLimits.batchBytes,
+                self.stored.log
+            ) { (index, payload) throws(StoreError) in
+                try collector.collect(payload, at: index)
+                return !collector.isFull && index < last
+            }
+        }
+        self.feed.transfer?.isCaughtUp = collector.read == last
+        return partition.transferBatch(from: collector)
+    }
+
+    // MARK: Responses
+
+    /// Records the state of one child's part of the batch in flight.
+    func setTransferPartState(_ state: FeedPartState, _ origin: FeedPartID) {
+        guard let flight = self.feed.transfer?.inFlight, flight.sequence == origin.sequence,
+            flight.parts.indices.contains(origin.part)
+        else { return }
+        self.feed.transfer?.inFlight?.parts[origin.part].state = state
+    }
+
+    func finishTransferPart(_ origin: FeedPartID, isApplied isIn: Bool, _ turn: inout Turn) {
+        self.setTransferPartState(isIn ? .done : .stalled, origin)
+        guard var reader = self.feed.transfer, let flight = reader.inFlight,
+            flight.parts.allSatisfy({ $0.state == .done })
+        else { return }
+        // A lagging transfer must not pause, or it would never catch up.
+        let wasCopying = reader.phase != .following
+        let rests = wasCopying || reader.isCaughtUp
+        reader.pausedUntil = rests ? turn.now + GroupTiming.transferInterval : .zero
+        reader.inFlight = nil
+        reader.phase = flight.phase
+        reader.read = flight.read
+        if turn.settings.bug == .copyMissesChanges, wasCopying {
+            reader.read = self.raft.appliedIndex.value
+        }
+        reader.recordAcknowledgement(behind: self.raft.appliedIndex.value - reader.read, now: turn.now)
+        self.feed.transfer = reader
+        turn.schedule.markDirty(self)
+        // Requests are blocked during the final steps, so report them immediately.
+        let progress = self.transferProgress(now: turn.now)?.1
+        guard progress != reader.reported else { return }
+        self.feed.transfer?.reported = progress
+        turn.emit(.transferProgressed(self))
+    }
+
+    /// Evaluates a batch that this child received from its parent.
+    public func evaluate(_ batch: TransferBatch, _ turn: Turn) throws(StoreError) -> BatchEvaluation {
+        try self.partition.evaluate(batch, turn.store)
+    }
+
+    // MARK: Progress
+
+    /// Returns the transfer's progress, or nil if there is no transfer or it is stalled.
+    public func transferProgress(now: Instant) -> (repartition: PartitionID, ChildTransferProgress)? {
+        guard let reader = self.feed.transfer else { return nil }
+        if reader.phase == .transferred { return (reader.repartition, .transferred) }
+        guard let progressedAt = reader.progressedAt, now.since(progressedAt) <= GroupTiming.childTimeout else {
+            return nil
+        }
+        guard reader.isCaughtUp else { return (reader.repartition, .copying) }
+        guard self.abandonedTransactions(now: now).isEmpty else { return nil }
+        let isFree = self.partition.hasNoIntents || self.raft.bug == .splitForgetsMark
+        let isDrained = self.lineage.isDraining && isFree
+        return (reader.repartition, isDrained ? .drained : .caughtUp)
+    }
+
+    /// Whether the partition is closed and every index has all its changes.
+    public var areIndexesCaughtUp: Bool {
+        guard let closedAt = self.partition.transfer?.closedAt else { return false }
+        return self.partition.indexes.allSatisfy { self.feed.hasIndexed($0.id, through: closedAt) }
+    }
+
+    /// Whether the partition is closed and every other region has all its changes.
+    ///
+    /// It is false while a region is leaving, because that region may still stay.
+    public var areRegionsCaughtUp: Bool {
+        if self.raft.bug == .parentDropsBacklog { return true }
+        return self.partition.stage == .closed && !self.readers.hasLeavingRegion
+            && self.destinationRegions.allSatisfy { self.hasReplicatedAll(to: $0.region, joined: $0.joined) }
+    }
+}

@@ -1,0 +1,93 @@
+public import Primitives
+
+/// Tracks which of a node's replicas need a flush, a tick or a commit notification.
+public struct ReplicaScheduler {
+    /// The groups to flush at the end of the turn, each queued once until it is flushed.
+    public private(set) var dirty: [GroupReplica] = []
+    /// How many of the dirty groups were flushed so far.
+    private var flushedCount = 0
+    /// Groups that the last turn flushed: no other group has changed in it.
+    public private(set) var flushed: [GroupReplica] = []
+    /// Groups that have more to apply than one turn takes.
+    private var unfinished: [GroupReplica] = []
+    /// The groups whose Raft state needs ticks.
+    public private(set) var ticking: [GroupReplica] = []
+    /// Groups that applied something since the last commit.
+    public private(set) var committing: [GroupReplica] = []
+    /// The groups to reload after the turn commits, because a snapshot finished or was abandoned.
+    public private(set) var installed: [PartitionID] = []
+
+    public mutating func markDirty(_ group: GroupReplica) {
+        guard !group.isDirty else { return }
+        group.isDirty = true
+        self.dirty.append(group)
+    }
+
+    /// Whether a replica still waits to be flushed in this turn.
+    public var hasNext: Bool { self.flushedCount < self.dirty.count }
+
+    /// Whether a replica waits to be flushed, or has work left from an earlier turn.
+    public var hasWork: Bool { self.hasNext || !self.unfinished.isEmpty }
+
+    /// The next replica to flush; nil ends the turn.
+    public mutating func next() -> GroupReplica? {
+        guard self.flushedCount < self.dirty.count else {
+            if self.dirty.isEmpty, self.flushed.isEmpty { return nil }
+            swap(&self.flushed, &self.dirty)
+            self.dirty.clear()
+            self.flushedCount = 0
+            return nil
+        }
+        self.flushedCount += 1
+        return self.dirty[self.flushedCount - 1]
+    }
+
+    mutating func flushLater(_ group: GroupReplica) { self.unfinished.append(group) }
+
+    mutating func requestTicks(_ group: GroupReplica) {
+        guard !group.needsTicks else { return }
+        group.needsTicks = true
+        self.ticking.append(group)
+    }
+
+    mutating func markApplied(_ group: GroupReplica) { self.committing.append(group) }
+
+    mutating func markInstalled(_ group: PartitionID) { self.installed.append(group) }
+
+    // MARK: The host's turns
+
+    /// Schedules the groups that have work left from an earlier turn.
+    public mutating func resumeUnfinished() {
+        guard !self.unfinished.isEmpty else { return }
+        for group in self.unfinished where group.isHosted { self.markDirty(group) }
+        self.unfinished.removeAll(keepingCapacity: true)
+    }
+
+    public mutating func takeTicking() -> [GroupReplica] {
+        guard !self.ticking.isEmpty else { return [] }
+        let taken = self.ticking.filter(\.isHosted)
+        self.ticking.removeAll(keepingCapacity: true)
+        for group in taken { group.needsTicks = false }
+        return taken
+    }
+
+    /// Notifies the groups that applied entries that the turn's batch is durable.
+    public mutating func committed() {
+        guard !self.committing.isEmpty else { return }
+        for group in self.committing { group.turnCommitted() }
+        self.committing.clear()
+    }
+
+    public mutating func takeInstalled() -> [PartitionID] { exchange(&self.installed, with: []) }
+
+    public func checkInvariants(_ groups: GroupTable) -> [String] {
+        var broken = InvariantViolations()
+        for case let group? in groups.slots {
+            let isDirty = self.dirty.contains { $0 === group }
+            broken.expect(isDirty || !group.isDirty, "group \(group.id.number) is not flushed")
+            let isTicking = self.ticking.contains { $0 === group }
+            broken.expect(isTicking || !group.needsTicks, "group \(group.id.number) gets no ticks")
+        }
+        return broken.list
+    }
+}

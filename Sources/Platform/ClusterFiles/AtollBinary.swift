@@ -1,0 +1,144 @@
+public import CommandKit
+public import ControlAPI
+public import EventLoop
+import Glibc
+public import JSON
+public import Primitives
+public import Topology
+
+/// An Atoll binary, as described by `atoll version --json`.
+public struct AtollBinary: Equatable, Sendable {
+    /// The build id: twelve hexadecimal digits.
+    public var build: String
+    public var formats: Formats
+    /// The settings that it supports beyond those that its formats imply.
+    public private(set) var features: [String]
+
+    private static let buildDigits = 12
+    private static let timeout: UInt64 = 30_000_000_000
+
+    public static let own = AtollBinary(build: Self.readOwnBuildID(), formats: .own, features: ["immediate"])
+
+    public init(build: String, formats: Formats, features: [String] = []) {
+        self.features = features
+        self.build = build
+        self.formats = formats
+    }
+
+    /// Validates what another process reports of its binary.
+    public init?(build: String, _ formats: NodeAPI.Program.Formats) {
+        let (oldest, written, newest) = (formats.oldest, formats.written, formats.newest)
+        guard Self.isValidBuildID(build), oldest <= written, written <= newest else { return nil }
+        self.init(build: build, formats: Formats(oldest: oldest, written: written, newest: newest))
+    }
+
+    /// The binary of a node, with the format of its data in place of the one that it writes.
+    public init?(of node: NodeAPI.Status?) {
+        guard let program = node?.program else { return nil }
+        self.init(build: program.build, program.formats)
+    }
+
+    /// Reads the output of `atoll version --json`.
+    public init?(_ json: JSONValue?) {
+        guard let build = json?["build"]?.string,
+            let formats = try? json?["formats"]?.decoded(as: NodeAPI.Program.Formats.self)
+        else { return nil }
+        self.init(build: build, formats)
+        self.features = json?.texts("features") ?? []
+    }
+
+    /// Validates a build id, which is untrusted input and is used as a folder name.
+    static func isValidBuildID(_ text: String) -> Bool {
+        text.utf8.count == self.buildDigits && text.utf8.allSatisfy { isxdigit(Int32($0)) != 0 }
+    }
+
+    var reportedFormats: NodeAPI.Program.Formats {
+        let own = self.formats
+        return .init { ($0.oldest, $0.written, $0.newest) = (own.oldest, own.written, own.newest) }
+    }
+
+    public var json: JSONValue {
+        ["build": .string(self.build), "formats": JSONValue(encoding: self.reportedFormats)]
+    }
+
+    /// `build 0ac93b295305 (reads format 10, writes 10)`.
+    public var text: String { "build \(self.build) (\(self.formats.text))" }
+
+    /// Returns a prefix of the linker's build id, as shown by `file` and `readelf -n`.
+    ///
+    /// Falls back to a hash of the binary.
+    private static func readOwnBuildID() -> String {
+        var head = [UInt8](repeating: 0, count: 4_096)
+        let file = open("/proc/self/exe", O_RDONLY | O_CLOEXEC)
+        _ = read(file, &head, head.count)
+        close(file)
+        // An ELF note of type NT_GNU_BUILD_ID; notes follow the program headers.
+        let note: [UInt8] = [3, 0, 0, 0, 0x47, 0x4E, 0x55, 0]
+        var id = head.firstRange(of: note).map { Array(head[$0.upperBound...]) } ?? []
+        if id.count < self.buildDigits / 2 {
+            var writer = ByteWriter()
+            writer.u64(XXHash64.hash((try? Files.read("/proc/self/exe")) ?? []))
+            id = writer.bytes
+        }
+        return id.prefix(self.buildDigits / 2)
+            .map { String(String(0x100 + Int($0), radix: 16).dropFirst()) }.joined()
+    }
+
+    /// Runs `version --json` on a binary, capturing the output in a temporary file beside it.
+    ///
+    /// - Throws: the reason that a cluster cannot use the binary, as the end of a sentence.
+    @MainLoop public static func queryVersion(_ path: String, on loop: EventLoop) async throws(ClusterError)
+        -> AtollBinary
+    {
+        let response = "\(path).\(getpid()).\(loop.now)"
+        let output = open(response, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0o644)
+        guard output >= 0 else {
+            throw ClusterError(FileError("write", response))
+        }
+        defer {
+            close(output)
+            unlink(response)
+        }
+        var end: (status: Int64, signal: Int32)?
+        let command = ChildProcess.Command(path, ["version", "--json"], output: output)
+        guard let child = try? loop.spawn(command, onExit: { end = ($0, $1) }) else {
+            throw ClusterError("it cannot be started on this machine", hint: "")
+        }
+        child.closeInput()
+        let deadline = loop.now + self.timeout
+        while end == nil {
+            if loop.now > deadline || Files.size(response) > 1 << 20 { child.killWithDescendants() }
+            await loop.sleep(milliseconds: 5)
+        }
+        let json = try? JSONValue(parsing: Files.tail(response, limit: 4_096))
+        if end?.status == 0, end?.signal == 0, let program = AtollBinary(json) { return program }
+        throw ClusterError(
+            json?["version"]?.string != nil
+                ? "this version of Atoll does not support rolling upgrades"
+                : "it does not respond to \"version --json\" as Atoll does",
+            hint: ""
+        )
+    }
+}
+
+extension AtollBinary {
+    /// A feature that the topology uses and this binary lacks, and how to do without it.
+    public func missingFeature(for topology: Topology) -> (name: String, hint: String)? {
+        if topology.tables.capacity != nil, self.formats.newest < Formats.capacityAndTraces {
+            let hint = "Remove 'capacity' from the topology, then run: atoll cluster apply"
+            return ("throttling", hint)
+        }
+        guard topology.needsImmediateSupport, !self.features.contains("immediate") else {
+            return nil
+        }
+        let hint = "Restart the cluster without these topology keys and without --immediate."
+        return ("'immediate' or 'any-region'", hint)
+    }
+}
+
+extension AtollBinary {
+    /// The path of the running binary.
+    public static var ownPath: String {
+        linkTarget("/proc/self/exe") ?? Files.absolute(CommandLine.arguments[0])
+    }
+}

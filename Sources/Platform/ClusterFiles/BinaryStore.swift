@@ -1,0 +1,81 @@
+public import CommandKit
+public import EventLoop
+import Glibc
+
+/// Stores the binaries that a cluster's nodes run or last ran, at `programs/<build>/atoll`.
+///
+/// They are copies, because the next build overwrites the original. The CLI copies them and sends
+/// only build ids to the supervisor, so access to its port does not allow running arbitrary files.
+public struct BinaryStore {
+    private let path: String
+    private static let bytesMax = 2 << 30
+
+    public init(_ directory: ClusterDirectory) { self.path = directory.programs }
+
+    public func file(of build: String) -> String { "\(self.path)/\(build)/atoll" }
+
+    public func has(_ build: String) -> Bool {
+        AtollBinary.isValidBuildID(build) && Files.exists(self.file(of: build))
+    }
+
+    /// Adds an Atoll binary, validating the copy so that it cannot change afterwards.
+    @MainLoop public func add(_ file: String, on loop: EventLoop) async throws(ClusterError)
+        -> AtollBinary
+    {
+        let example = "Pass an Atoll binary, such as .build/release/atoll."
+        guard (1...Self.bytesMax).contains(Files.size(file)) else {
+            let what =
+                Files.exists(file) ? "\(file) is not an executable" : "there is no file \(file)"
+            throw ClusterError(what, hint: example)
+        }
+        let copy = try self.copy(file)
+        defer { unlink(copy) }
+        let program: AtollBinary
+        do throws(ClusterError) {
+            program = try await AtollBinary.queryVersion(copy, on: loop)
+        } catch {
+            throw ClusterError("\(file) cannot be used: \(error.message)", hint: example)
+        }
+        // Nodes may be running the existing copy.
+        if Files.size(self.file(of: program.build)) != Files.size(copy) {
+            try self.install(copy, as: program)
+        }
+        return program
+    }
+
+    /// Adds this process's binary, whose original file may have been replaced.
+    public func addRunningBinary() throws(ClusterError) {
+        guard !self.has(AtollBinary.own.build) else { return }
+        try self.install(try self.copy("/proc/self/exe"), as: .own)
+    }
+
+    public func removeAll(except builds: Set<String>) {
+        for name in Files.names(in: self.path) where AtollBinary.isValidBuildID(name) && !builds.contains(name)
+        {
+            // A leftover only wastes space.
+            try? Files.remove("\(self.path)/\(name)")
+        }
+    }
+
+    private func copy(_ file: String) throws(ClusterError) -> String {
+        let copy = "\(self.path)/atoll.\(getpid())"
+        do throws(FileError) {
+            try Files.createDirectory(self.path)
+            try Files.write(try Files.read(file), to: copy)
+        } catch {
+            throw ClusterError(error)
+        }
+        chmod(copy, 0o755)
+        return copy
+    }
+
+    private func install(_ copy: String, as program: AtollBinary) throws(ClusterError) {
+        let file = self.file(of: program.build)
+        do throws(FileError) {
+            try Files.createDirectory(Files.directory(of: file))
+            try Files.move(copy, to: file)
+        } catch {
+            throw ClusterError(error)
+        }
+    }
+}

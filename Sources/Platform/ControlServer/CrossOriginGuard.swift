@@ -1,0 +1,53 @@
+public import HTTP
+
+/// Restricts the control API to local programs and the dashboard that this server served.
+///
+/// A foreign web page may run in a local browser. It cannot read responses, cannot send the
+/// `x-atoll-control` header without a CORS preflight, and does not know the token. Requiring a
+/// loopback host name defeats DNS rebinding.
+public struct CrossOriginGuard: Sendable {
+    /// The CSRF token that the dashboard sends with every request that changes state.
+    public let token: String
+
+    /// Only a program sends this header; a form in a browser cannot.
+    static let missingControlHeader = ControlResponse.error(
+        403,
+        "a request that changes state needs the header x-atoll-control: 1"
+    )
+
+    public init(token: String) { self.token = token }
+
+    /// Creates a guard with a random token.
+    public init() {
+        var random = SystemRandomNumberGenerator()
+        let words = [random.next(), random.next()].map { String($0 as UInt64, radix: 36) }
+        self.init(token: words.joined())
+    }
+
+    /// Returns the error for a request; nil if it may proceed.
+    public func rejection(_ request: HTTPRequest, _ bytes: [UInt8]) -> ControlResponse? {
+        let host = String(decoding: bytes[request.host], as: UTF8.self)
+        guard request.hasLoopbackHost(bytes) else {
+            return .error(421, "\(host) is not a loopback host name; use 127.0.0.1")
+        }
+        let isFromBrowser = !request.origin.isEmpty
+        let origin = String(decoding: bytes[request.origin], as: UTF8.self)
+        guard !isFromBrowser || origin == "http://" + host else {
+            return .error(403, "cross-origin requests from \(origin) are not allowed")
+        }
+        // Such a request has no origin, and would occupy a stream that its sender cannot read.
+        guard
+            bytes[request.fetchMode] != Array("no-cors".utf8)[...]
+                || bytes[request.fetchSite] == Array("same-origin".utf8)[...]
+        else {
+            return .error(403, "cross-site requests are not allowed")
+        }
+        guard request.method != .get, request.method != .head else { return nil }
+        guard request.isControl else { return Self.missingControlHeader }
+        let token = String(decoding: bytes[request.token], as: UTF8.self)
+        guard !isFromBrowser || token == self.token else {
+            return .error(403, "the cluster has restarted", hint: "Reload the dashboard.")
+        }
+        return nil
+    }
+}

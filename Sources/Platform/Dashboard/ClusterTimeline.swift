@@ -1,0 +1,188 @@
+public import JSON
+
+/// A bounded history of a cluster for display: samples, faults and events.
+///
+/// Times are microseconds since the timeline began. Samples are stored serialized; an hour of ten
+/// regions takes a few megabytes.
+public struct ClusterTimeline: Sendable {
+    public enum Kind: String, Sendable { case cluster, run, simulation }
+
+    public struct Region: Sendable {
+        public var name: String
+        /// Where clients reach it; nil in a simulation.
+        public var port: UInt16?
+
+        public init(_ name: String, port: UInt16? = nil) {
+            self.name = name
+            self.port = port
+        }
+    }
+
+    public struct Node: Sendable {
+        public var name: String
+        /// The index of the node's region in the timeline.
+        public var region: Int
+        public var zone: String
+        /// The node's host; nil if the cluster runs on one machine.
+        public var host: String?
+
+        public init(_ name: String, region: Int, zone: String, host: String? = nil) {
+            self.name = name
+            self.region = region
+            self.zone = zone
+            self.host = host
+        }
+
+        fileprivate var json: JSONValue {
+            var json: JSONValue = [
+                "name": .string(self.name), "region": .integer(self.region),
+                "zone": .string(self.zone),
+            ]
+            if let host = self.host { json["host"] = .string(host) }
+            return json
+        }
+    }
+
+    public let kind: Kind
+    public let title: String
+    /// The wall-clock start time since 1970; nil in virtual time.
+    public let beganAtMilliseconds: UInt64?
+    public let regions: [Region]
+    public let nodes: [Node]
+    /// Every ordered pair of regions, in the order of a sample's metrics.
+    public let links: [(from: Int, to: Int)]
+    private let limits: TimelineLimits
+
+    private var samples: [(at: UInt64, bytes: [UInt8])] = []
+    public private(set) var sampleBytes = 0
+    public private(set) var faults: [FaultBand] = []
+    public private(set) var events: [TimelineEvent] = []
+    /// An experiment's expectations and their current results.
+    public var experiment = JSONValue.null
+    /// Extra members for some kinds of timeline, such as a simulation's messages.
+    public var details: [JSONValue.Member] = []
+
+    public init(
+        _ kind: Kind,
+        title: String,
+        beganAtMilliseconds: UInt64?,
+        regions: [Region],
+        nodes: [Node],
+        limits: TimelineLimits = TimelineLimits()
+    ) {
+        self.kind = kind
+        self.title = title
+        self.beganAtMilliseconds = beganAtMilliseconds
+        self.regions = regions
+        self.nodes = nodes
+        self.limits = limits
+        self.links = regions.indices.flatMap { from in
+            regions.indices.filter { $0 != from }.map { (from, $0) }
+        }
+    }
+
+    // MARK: Recording
+
+    /// Appends the newest sample and returns its serialized form.
+    @discardableResult
+    public mutating func append(_ sample: TimelineSample) -> [UInt8] {
+        precondition(sample.at >= self.samples.last?.at ?? 0, "moments come in their order")
+        let bytes = sample.json.serialized()
+        self.samples.append((sample.at, bytes))
+        self.sampleBytes += bytes.count
+        let isOver =
+            self.samples.count > self.limits.samplesMax || self.sampleBytes > self.limits.bytesMax
+        // Drop in batches, to avoid shifting the array on every append.
+        if isOver { self.dropOldest(self.samples.count / 8 + 1) }
+        return bytes
+    }
+
+    private mutating func dropOldest(_ count: Int) {
+        for sample in self.samples.prefix(count) { self.sampleBytes -= sample.bytes.count }
+        self.samples.removeFirst(count)
+        let start = self.samples.first?.at ?? 0
+        self.faults.removeAll { $0.to.map { $0 < start } ?? false }
+    }
+
+    public mutating func add(_ event: TimelineEvent) {
+        self.events.add(event, limit: self.limits.eventsMax)
+    }
+
+    /// Adds or updates a fault, and returns whether anything changed.
+    @discardableResult
+    public mutating func upsert(_ fault: FaultBand) -> Bool {
+        if let index = self.faults.lastIndex(where: { $0.id == fault.id }) {
+            guard self.faults[index] != fault else { return false }
+            self.faults[index] = fault
+            return true
+        }
+        self.faults.append(fault)
+        if self.faults.count > self.limits.faultsMax,
+            let over = self.faults.firstIndex(where: { $0.to != nil })
+        {
+            self.faults.remove(at: over)
+        }
+        return true
+    }
+
+    // MARK: Serialization
+
+    /// The time of the newest sample.
+    public var end: UInt64 { self.samples.last?.at ?? 0 }
+
+    /// Serializes the timeline as JSON, limited to the `last` microseconds.
+    public func bytes(last: UInt64 = .max) -> [UInt8] {
+        let start = self.end - min(self.end, last)
+        let first = self.samples.firstIndex { $0.at >= start } ?? self.samples.endIndex
+        var out = self.head.serialized()
+        out.removeLast()
+        out += #","moments":["#.utf8
+        for (index, sample) in self.samples[first...].enumerated() {
+            if index > 0 { out.append(UInt8(ascii: ",")) }
+            out += sample.bytes
+        }
+        out += "],".utf8
+        let faults = self.faults.filter { ($0.to ?? .max) >= start }
+        let rest: [JSONValue.Member] = [
+            .init("faults", .array(faults.map(\.json))),
+            .init("events", .array(self.events.filter { $0.at >= start }.map(\.json))),
+            .init("experiment", self.experiment),
+        ]
+        return out + JSONValue.object(rest + self.details).serialized().dropFirst()
+    }
+
+    private var head: JSONValue {
+        [
+            "format": 1, "kind": .string(self.kind.rawValue), "title": .string(self.title),
+            "beganAtMs": self.beganAtMilliseconds.map { .integer($0) } ?? .null,
+            "end": .integer(self.end),
+            "regions": .array(
+                self.regions.map {
+                    ["name": .string($0.name), "port": $0.port.map { .integer($0) } ?? .null]
+                }
+            ),
+            "nodes": .array(self.nodes.map(\.json)),
+            "ways": .array(self.links.map { .array([.integer($0.from), .integer($0.to)]) }),
+        ]
+    }
+}
+
+/// The retention limits of a timeline; the oldest entries are dropped first.
+public struct TimelineLimits: Sendable {
+    /// One hour at one sample per second.
+    public var samplesMax = 3_600
+    public var bytesMax = 16 << 20
+    public var eventsMax = 1_000
+    /// The fault limit; active faults are never dropped.
+    public var faultsMax = 200
+
+    public init() {}
+
+    /// No limits, for a finite timeline that its source already bounds.
+    public static var none: Self {
+        var limits = Self()
+        (limits.samplesMax, limits.bytesMax) = (.max, .max)
+        (limits.eventsMax, limits.faultsMax) = (.max, .max)
+        return limits
+    }
+}

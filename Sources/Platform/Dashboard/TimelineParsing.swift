@@ -1,0 +1,88 @@
+import JSON
+
+// Parses the parts of a timeline from JSON.
+
+extension TimelineSample {
+    /// Parses a sample with the given numbers of regions, nodes and links; nil if it has no time.
+    init?(_ json: JSONValue, regions: Int, nodes: Int, links: Int) {
+        guard let at = json["at"]?.uint64 else { return nil }
+        self.init(at: at)
+        let columns = Columns(json: json)
+        self.regions = (0..<regions).map { index in
+            var region = Region()
+            region.reads = columns["reads", index]?.uint64
+            region.writes = columns["writes", index]?.uint64
+            region.errors = columns["errors", index]?.uint64
+            region.waiting = columns["waiting", index]?.uint64
+            region.outage = columns["outages", index]?.string
+            return region
+        }
+        self.nodes = (0..<nodes).map { index in
+            Node(
+                state: columns["states", index]?.string ?? "unknown",
+                leads: columns["leads", index]?.uint64
+            )
+        }
+        let unshared = Set((json["unshared"]?.array ?? []).compactMap(\.int))
+        self.links = (0..<links).map { index in
+            var pair = RegionLink()
+            pair.state = columns["links", index]?.string.flatMap(LinkState.init(rawValue:)) ?? .open
+            pair.sharesTable = pair.state != .unused && !unshared.contains(index)
+            pair.lag = columns["lag", index]?.uint64
+            pair.arrived = columns["arrived", index]?.uint64
+            pair.behind = columns["behind", index] ?? .null
+            pair.oldest = columns["oldest", index] ?? .null
+            return pair
+        }
+        self.triggers = (json["triggers"]?.array ?? []).compactMap { Trigger($0, regions: regions) }
+        self.caches = (json["caches"]?.array ?? []).compactMap { Cache($0, regions: regions) }
+        self.route = json["route"].flatMap { Route($0, regions: regions) }
+        self.clocks = json["clocks"].map(Clocks.init)
+        self.strong = (json["strong"]?.array ?? []).map { StrongTableState($0, regions: regions) }
+        self.strongUnshown = json["strongUnshown"]?.int ?? 0
+        self.conflicts = json["conflicts"]?.uint64
+    }
+
+    private struct Columns {
+        var json: JSONValue
+
+        subscript(name: String, index: Int) -> JSONValue? {
+            guard let column = self.json[name]?.array, index < column.count else { return nil }
+            return column[index]
+        }
+    }
+}
+
+extension FaultBand {
+    init?(_ json: JSONValue) {
+        guard let id = json["id"]?.string, let from = json["from"]?.uint64,
+            let state = json["state"]?.string.flatMap(State.init(rawValue:))
+        else { return nil }
+        self.init(
+            id: id,
+            kind: json["kind"]?.string ?? "",
+            title: json["title"]?.string ?? "",
+            from: from,
+            state: state
+        )
+        self.to = json["to"]?.uint64
+        self.until = json["until"]?.uint64
+        self.regions = (json["regions"]?.array ?? []).compactMap(\.int)
+        self.nodes = (json["nodes"]?.array ?? []).compactMap(\.int)
+        self.proof = json["proof"]?.array ?? []
+    }
+}
+
+extension TimelineEvent {
+    init?(_ json: JSONValue) {
+        guard let at = json["at"]?.uint64, let text = json["text"]?.string else { return nil }
+        self.init(
+            at: at,
+            json["kind"]?.string.flatMap(Kind.init(rawValue:)) ?? .note,
+            text,
+            fault: json["fault"]?.string
+        )
+        self.conflict = json["conflict"] ?? .null
+        self.count = json["count"]?.uint64 ?? 1
+    }
+}

@@ -1,0 +1,115 @@
+public import JSON
+
+/// A cluster's metrics at one time, in columns by region, node and link.
+///
+/// A metric is null if unknown, and a bound such as `≥12` if only one side responded.
+public struct TimelineSample: Sendable {
+    /// The state of the replication link from one region to another.
+    public enum LinkState: String, Sendable {
+        case open, slow, lossy
+        /// Only some pairs of nodes can communicate.
+        case partlyCut = "partly cut"
+        case cut
+        /// Replication is paused although the network is healthy.
+        case paused
+        /// The link is open, but the regions share no table.
+        case unused = "no table"
+    }
+
+    public struct Region: Sendable {
+        /// The requests completed in the last second, by kind; nil if unknown.
+        public var reads: UInt64?
+        public var writes: UInt64?
+        public var errors: UInt64?
+        /// Requests that have waited for more than a second.
+        public var waiting: UInt64?
+        /// The way in which a fault makes the region's endpoint fail.
+        public var outage: String?
+
+        public init() {}
+    }
+
+    public struct Node: Sendable {
+        /// The node's state, as shown by `atoll status`.
+        public var state: String
+        /// Partitions that it leads.
+        public var leads: UInt64?
+
+        public init(state: String, leads: UInt64? = nil) {
+            self.state = state
+            self.leads = leads
+        }
+    }
+
+    public struct RegionLink: Sendable {
+        public var state = LinkState.open
+        /// The maximum lag of the changes that arrived in the last second.
+        public var lag: UInt64?
+        public var arrived: UInt64?
+        /// Changes that the destination lacks, and the age of the oldest.
+        public var behind = JSONValue.null
+        public var oldest = JSONValue.null
+        /// Whether a table may have replicas in both regions; without one, there is no lag.
+        public var sharesTable = true
+
+        public init() {}
+
+        /// Records that the regions share no table; a faulted link keeps its state.
+        public mutating func markUnshared() {
+            self.sharesTable = false
+            if self.state == .open { self.state = .unused }
+        }
+    }
+
+    /// Microseconds since the timeline began.
+    public var at: UInt64
+    public var regions: [Region] = []
+    public var nodes: [Node] = []
+    public var links: [RegionLink] = []
+    public var triggers: [Trigger] = []
+    public var caches: [Cache] = []
+    public var route: Route?
+    /// The clock offsets; nil if the cluster runs on one machine.
+    public var clocks: Clocks?
+    public internal(set) var strong: [StrongTableState] = []
+    /// The number of MRSC tables that are omitted.
+    public internal(set) var strongUnshown = 0
+    /// Writes that were lost to another region's, since the beginning.
+    public var conflicts: UInt64?
+
+    public init(at: UInt64) { self.at = at }
+
+    public var json: JSONValue {
+        var json: JSONValue = [
+            "at": .integer(self.at),
+            "reads": Self.column(self.regions.map(\.reads)),
+            "writes": Self.column(self.regions.map(\.writes)),
+            "errors": Self.column(self.regions.map(\.errors)),
+            "waiting": Self.column(self.regions.map(\.waiting)),
+            "outages": .array(self.regions.map { $0.outage.map { .string($0) } ?? .null }),
+            "states": .array(self.nodes.map { .string($0.state) }),
+            "leads": Self.column(self.nodes.map(\.leads)),
+            "links": .array(self.links.map { .string($0.state.rawValue) }),
+            "lag": Self.column(self.links.map(\.lag)),
+            "arrived": Self.column(self.links.map(\.arrived)),
+            "behind": .array(self.links.map(\.behind)),
+            "oldest": .array(self.links.map(\.oldest)),
+            "conflicts": self.conflicts.map { .integer($0) } ?? .null,
+        ]
+        let unshared = self.links.indices.filter {
+            !self.links[$0].sharesTable && self.links[$0].state != .unused
+        }
+        if !unshared.isEmpty { json["unshared"] = .array(unshared.map { .integer($0) }) }
+        if !self.triggers.isEmpty { json["triggers"] = .array(self.triggers.map(\.json)) }
+        if !self.caches.isEmpty { json["caches"] = .array(self.caches.map(\.json)) }
+        if let route = self.route { json["route"] = route.json }
+        if let clocks = self.clocks { json["clocks"] = clocks.json }
+        if !self.strong.isEmpty { json["strong"] = .array(self.strong.map(\.json)) }
+        if self.strongUnshown > 0 { json["strongUnshown"] = .integer(self.strongUnshown) }
+        return json
+    }
+
+    private static func column(_ metrics: [UInt64?]) -> JSONValue {
+        .array(metrics.map { $0.map { .integer($0) } ?? .null })
+    }
+}

@@ -1,0 +1,63 @@
+import CUV
+import Glibc
+
+/// Watches standard input for its end.
+private final class StandardInputMonitor: LoopHandle {
+    private var onEnd: (() -> Void)?
+
+    init(_ state: LoopState, _ onEnd: @escaping () -> Void) throws(LoopError) {
+        self.onEnd = onEnd
+        super.init(state, UV_NAMED_PIPE)
+        guard let pipe = self.pointer(as: uv_pipe_t.self) else { return }
+        try check(uv_pipe_init(state.loop, pipe, 0), "watch the parent")
+        self.register()
+    }
+
+    func start() throws(LoopError) {
+        guard let pipe = self.pointer(as: uv_pipe_t.self),
+            let stream = self.pointer(as: uv_stream_t.self), let handle = self.handle
+        else { return }
+        try check(uv_pipe_open(pipe, STDIN_FILENO), "watch the parent")
+        let status = uv_read_start(stream, lendReadBuffer) { stream, count, _ in
+            if count < 0 { owner(stream?.pointee.data, StandardInputMonitor.self)?.ended() }
+        }
+        try check(status, "watch the parent")
+        uv_unref(handle)
+    }
+
+    func abandon() { self.beginClose() }
+
+    private func ended() {
+        let onEnd = self.onEnd
+        self.beginClose()
+        onEnd?()
+    }
+
+    override func didClose() { self.onEnd = nil }
+}
+
+/// Ties a process without an event loop to its parent's lifetime.
+public enum ParentMonitor {
+    /// Has the kernel kill this process with the one that started it, on Linux.
+    ///
+    /// Call it from the main thread.
+    public static func dieWithParent() { _ = atoll_die_with_parent() }
+}
+
+extension EventLoop {
+    /// Makes a process started with ``spawn(_:onExit:)`` exit when its supervisor does.
+    ///
+    /// The end of standard input calls `onEnd` for a graceful stop, even if the parent exited
+    /// before this call. On Linux the kernel also kills this process, even if its loop is stuck.
+    /// Call it from the main thread.
+    public func dieWithParent(_ onEnd: @escaping () -> Void) throws(LoopError) {
+        try check(atoll_die_with_parent() == 0 ? 0 : -errno, "watch the parent")
+        let monitor = try StandardInputMonitor(self.state, onEnd)
+        do {
+            try monitor.start()
+        } catch {
+            monitor.abandon()
+            throw error
+        }
+    }
+}

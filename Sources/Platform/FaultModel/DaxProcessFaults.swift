@@ -1,0 +1,65 @@
+public import ClusterFiles
+
+/// The DAX nodes that faults keep dead or frozen: their part of the ``FaultPlan``.
+public struct DaxProcessFaults: Sendable {
+    public struct Entry: Sendable {
+        public var fault: Int
+        public var region: String
+        /// Nil means all DAX nodes of the region, including those that are created later.
+        public var nodes: Set<String>?
+        public var effect: ProcessEffect
+
+        public func covers(_ node: DaxPlan.Node) -> Bool {
+            self.region == node.region && self.nodes?.contains(node.name) ?? true
+        }
+    }
+
+    public private(set) var all: [Entry] = []
+
+    public init() {}
+
+    public mutating func add(
+        fault: Int,
+        _ effect: ProcessEffect,
+        region: String,
+        nodes: Set<String>? = nil
+    ) {
+        self.all.append(Entry(fault: fault, region: region, nodes: nodes, effect: effect))
+    }
+
+    public mutating func remove(fault: Int) { self.all.removeAll { $0.fault == fault } }
+
+    public mutating func keep(regions: [String]) {
+        self.all.removeAll { !regions.contains($0.region) }
+    }
+
+    public func entries(on node: DaxPlan.Node) -> [Entry] {
+        self.all.filter { $0.covers(node) }
+    }
+
+    /// Returns a node's desired state, or nil if it should run; a kill overrides a freeze.
+    public func effect(on node: DaxPlan.Node) -> ProcessEffect? {
+        let effects = self.entries(on: node).map(\.effect)
+        return [.killed, .stopped].first(where: effects.contains)
+    }
+
+    /// Releases a node from the kill faults that name it, because it is being restarted.
+    public mutating func clearKills(of node: String) { _ = self.removeNode(node) { $0 == .killed } }
+
+    /// Releases a node that has left from all faults, because a later node may reuse its name.
+    ///
+    /// - Returns: the faults that have no target left.
+    public mutating func removeNode(
+        _ node: String,
+        where isMeant: (ProcessEffect) -> Bool = { _ in true }
+    )
+        -> [Int]
+    {
+        for index in self.all.indices where isMeant(self.all[index].effect) {
+            self.all[index].nodes?.remove(node)
+        }
+        let over = self.all.filter { $0.nodes?.isEmpty == true }.map(\.fault)
+        self.all.removeAll { over.contains($0.fault) }
+        return over
+    }
+}

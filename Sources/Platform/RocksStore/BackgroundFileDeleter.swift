@@ -1,0 +1,42 @@
+import CThreads
+import Glibc
+import Synchronization
+
+/// Deletes files on a background thread that exits when its queue is empty.
+///
+/// Deleting a file of a few megabytes takes milliseconds. A log retained through a day-long region
+/// outage releases thousands of them at once.
+final class BackgroundFileDeleter: Sendable {
+    private struct Work {
+        var paths: [String] = []
+        var isRunning = false
+    }
+
+    private let work = Mutex(Work())
+
+    func unlink(_ path: String) {
+        let isFirst = self.work.withLock { work in
+            work.paths.append(path)
+            defer { work.isRunning = true }
+            return !work.isRunning
+        }
+        guard isFirst else { return }
+        var thread = pthread_t()
+        let context = Unmanaged.passRetained(self)
+        let status = atoll_start_thread(&thread, { BackgroundFileDeleter.run($0) }, context.toOpaque())
+        if status == 0 { pthread_detach(thread) } else { BackgroundFileDeleter.run(context.toOpaque()) }
+    }
+
+    private static func run(_ context: UnsafeMutableRawPointer?) {
+        guard let context else { return }
+        let deleter = Unmanaged<BackgroundFileDeleter>.fromOpaque(context).takeRetainedValue()
+        while let path = deleter.next() { Glibc.unlink(path) }
+    }
+
+    private func next() -> String? {
+        self.work.withLock { work in
+            if work.paths.isEmpty { work.isRunning = false }
+            return work.paths.popLast()
+        }
+    }
+}

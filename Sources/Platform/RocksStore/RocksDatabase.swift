@@ -1,0 +1,153 @@
+import CRocksDB
+import CRocksRecovery
+import Glibc
+import Journaling
+import PartitionStore
+
+/// An open RocksDB database.
+final class RocksDatabase {
+    let options: RocksOptions
+    let pointer: OpaquePointer
+    /// The per-value encryption, or nil if values are stored unchanged.
+    private(set) var values: SealedValues?
+    private var compaction: BackgroundRocksCall?
+    private(set) var checkpoint: BackgroundRocksCall?
+
+    init(_ path: String, _ settings: RocksSettings, create: Bool) throws(StoreError) {
+        let options = try RocksOptions(settings, create: create)
+        let directory = "\(path)/db"
+        try DatabaseCipher.check(directory, settings.keys)
+        let opened: OpaquePointer?
+        do throws(StoreError) {
+            opened = try callRocksDB { rocksdb_open(options.all, directory, $0) }
+        } catch {
+            throw Self.openError(error, path: path, directory: directory)
+        }
+        guard let opened else { throw .io("\(directory): RocksDB returned no database") }
+        Self.lowerCompactionPriority()
+        self.options = options
+        self.pointer = opened
+        self.values = try SealedValues(of: opened, settings.keys)
+        if create, self.values == nil, let keys = settings.keys {
+            self.values = try SealedValues(beginning: self, keys)
+        }
+    }
+
+    deinit {
+        self.checkpoint?.wait()
+        self.resume()
+        // Flush first: cancelling flushes only the active memtable and would skip one that a
+        // compaction has just made immutable. If the flush fails, the journal still has the data.
+        try? self.flush(waits: true)
+        rocksdb_cancel_all_background_work(self.pointer, 1)
+        self.compaction?.wait()
+        rocksdb_close(self.pointer)
+    }
+
+    /// Returns a value in its stored form, encrypted if configured.
+    func encodeValue(_ value: [UInt8], at key: StoredKey) -> [UInt8] {
+        self.values?.seal(value, at: key) ?? value
+    }
+
+    func writeAndFlush(_ batch: RocksBatch) throws(StoreError) {
+        let options = rocksdb_writeoptions_create()
+        defer { rocksdb_writeoptions_destroy(options) }
+        rocksdb_writeoptions_disable_WAL(options, 1)
+        try callRocksDB { rocksdb_write(self.pointer, options, batch.pointer, $0) }
+        try self.flush(waits: true)
+    }
+
+    func flush(waits: Bool) throws(StoreError) {
+        let options = rocksdb_flushoptions_create()
+        defer { rocksdb_flushoptions_destroy(options) }
+        rocksdb_flushoptions_set_wait(options, waits ? 1 : 0)
+        try callRocksDB { rocksdb_flush(self.pointer, options, $0) }
+    }
+
+    /// Retries a failed flush or compaction; returns at once if there was none.
+    func resume() { atoll_resume(UnsafeMutableRawPointer(self.pointer)) }
+
+    /// Starts a full compaction in the background; returns false if one is already running.
+    func beginCompaction() -> Bool {
+        guard self.compaction == nil || self.compaction?.outcome != nil else { return false }
+        self.compaction?.wait()
+        self.compaction = BackgroundRocksCall { [pointer] in rocksdb_compact_range(pointer, nil, 0, nil, 0) }
+        return true
+    }
+
+    /// Starts a checkpoint, which flushes and hard-links all SST files into a new directory.
+    ///
+    /// Returns false if one is already running.
+    func beginCheckpoint(_ path: String) -> Bool {
+        guard self.checkpoint == nil || self.checkpoint?.outcome != nil else { return false }
+        self.checkpoint?.wait()
+        self.checkpoint = BackgroundRocksCall { [pointer] () throws(StoreError) in
+            let maker = try callRocksDB { rocksdb_checkpoint_object_create(pointer, $0) }
+            defer { rocksdb_checkpoint_object_destroy(maker) }
+            try callRocksDB { rocksdb_checkpoint_create(maker, path, 0, $0) }
+        }
+        return true
+    }
+
+    /// Returns the approximate size of a key range in the SST files.
+    func diskBytes(from: StoredKey, to: StoredKey) -> Int {
+        var size: UInt64 = 0
+        _ = from.bytes.withUnsafeChars { from in
+            to.bytes.withUnsafeChars { to in
+                try? callRocksDB {
+                    rocksdb_approximate_sizes(
+                        self.pointer,
+                        1,
+                        [from.baseAddress],
+                        [from.count],
+                        [to.baseAddress],
+                        [to.count],
+                        &size,
+                        $0
+                    )
+                }
+            }
+        }
+        return Int(clamping: size)
+    }
+
+    func intProperty(_ property: String) -> Int {
+        var value: UInt64 = 0
+        guard rocksdb_property_int(self.pointer, property, &value) == 0 else { return 0 }
+        return Int(clamping: value)
+    }
+
+    /// Gives the event loop priority over compaction threads.
+    private static func lowerCompactionPriority() {
+        // The default environment is one object of the process; this frees only our reference to
+        // it.
+        let environment = rocksdb_create_default_env()
+        rocksdb_env_lower_thread_pool_cpu_priority(environment)
+        rocksdb_env_destroy(environment)
+    }
+
+    /// Adds recovery advice to an error from opening the database.
+    private static func openError(
+        _ error: StoreError,
+        path: String,
+        directory: String
+    ) -> StoreError {
+        switch error {
+        case .io(let text) where text.contains("While lock file") || text.contains("lock hold by"):
+            let holder = DataDirectory.lockHolder(directory).map { "process \($0)" }
+            return .io(
+                "\(path) is in use by \(holder ?? "another process"); stop it, or choose another "
+                    + "directory"
+            )
+        case .io(let text)
+        where [ENOENT, EISDIR].contains(where: { text.hasSuffix(errorText($0)) }):
+            return .corrupt("\(path) is damaged (\(text)); \(rebuildAdvice)")
+        case .corrupt(let text):
+            return .corrupt("\(path) is damaged (\(text)); \(rebuildAdvice)")
+        case .noSpace(let text):
+            return .noSpace("\(path): no space to open the database (\(text))")
+        case .io(let text):
+            return .io("\(path): \(text)")
+        }
+    }
+}

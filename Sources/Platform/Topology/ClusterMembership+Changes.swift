@@ -1,0 +1,134 @@
+/// Membership changes, which ``TopologyPlan`` validates.
+extension ClusterMembership {
+    /// Creates the membership of a new cluster, with ids in the order of the file.
+    public init(bootstrapping topology: Topology, cluster: String) {
+        self.init(cluster: cluster, replicationFactor: topology.replicationFactor, version: 0)
+        self.addRegions(topology.regions, of: topology)
+    }
+
+    /// Whether all ranks and node ids fit their stored representation.
+    var isWithinLimits: Bool {
+        self.regions.count <= TopologyLimits.ranksMax
+            && self.nodes.count <= TopologyLimits.nodeIDsMax
+    }
+
+    /// Whether a node or a region is joining or leaving.
+    public var isChanging: Bool {
+        self.nodes.contains { $0.state == .joining || $0.state == .leaving }
+            || self.regions.contains {
+                $0.state == .new || $0.state == .leaving || !$0.awaitedTables.isEmpty
+            }
+    }
+
+    // MARK: Regions
+
+    /// Assigns ranks to new regions and ids to their nodes.
+    mutating func addRegions(_ regions: [Topology.Region], of topology: Topology) {
+        guard !regions.isEmpty else { return }
+        self.version += 1
+        for region in regions {
+            precondition(self.rank(of: region.name) == nil, "a region has one rank")
+            let slot = Self.lowestFreeSlot(besides: self.regions.filter { !$0.isGone }.map(\.slot))
+            let requestedZones = topology.zonesOfNodes(in: region.name).sorted()
+            self.regions.append(Region(name: region.name, slot: slot, requestedZones: requestedZones))
+            for name in region.nodes.map({ topology.node($0).name }) {
+                self.append(name, ringName: name, to: self.regions.count - 1, as: .member)
+            }
+        }
+    }
+
+    /// Records that every node of a new region has served.
+    public mutating func markEstablished(_ region: String) {
+        guard let rank = self.rank(of: region), self.regions[rank].state == .new else { return }
+        self.regions[rank].state = .established
+    }
+
+    /// Whether a topology specifies different nodes for a region than the previous one did.
+    public func isEdited(_ region: String, in topology: Topology) -> Bool {
+        self.rank(of: region).map { self.regions[$0].requestedZones }
+            != topology.zonesOfNodes(in: region).sorted()
+    }
+
+    /// Records that a region has, or no longer needs, its replica of a table.
+    public mutating func stopAwaiting(_ table: String, in region: String) {
+        guard let rank = self.rank(of: region) else { return }
+        self.regions[rank].awaitedTables.removeAll { $0 == table }
+    }
+
+    /// Removes a region and its nodes, whose ids are never reused.
+    public mutating func retire(_ region: String) {
+        guard let rank = self.rank(of: region) else { return }
+        self.version += 1
+        self.regions[rank].state = .gone
+        self.regions[rank].awaitedTables = []
+        for id in self.nodes.indices where self.nodes[id].rank == rank {
+            self.nodes[id].state = .gone
+        }
+    }
+
+    // MARK: Nodes
+
+    /// Adds a node to a region, with the zone's first free name.
+    ///
+    /// Given a leaving node's ring name, it takes over that node's replicas and nothing else moves.
+    mutating func addNode(_ region: String, zone: String, ringName: String? = nil) {
+        guard let rank = self.rank(of: region) else { preconditionFailure("no region \(region)") }
+        let names = (1...).lazy.map { "\(region)-\(zone)" + ($0 == 1 ? "" : "\($0)") }
+        let name = names.first { self.id(ofNode: $0) == nil && self.rank(of: $0) == nil }!
+        let taken = self.nodes(of: region).map(\.ringName)
+        let free = taken.contains(name) ? names.first { !taken.contains($0) }! : name
+        self.version += 1
+        self.append(name, ringName: ringName ?? free, to: rank, as: .joining)
+    }
+
+    /// Changes the state of a node that has not been removed.
+    public mutating func setState(of node: String, to state: MemberState) {
+        guard let id = self.id(ofNode: node), self.nodes[id].state != state else { return }
+        self.version += 1
+        self.nodes[id].state = state
+    }
+
+    /// Makes a joining node leave.
+    ///
+    /// The node that it was to replace stays, as do any other leaving nodes that the replication
+    /// factor and zone spread require.
+    public mutating func abortJoin(_ node: String) {
+        guard let id = self.id(ofNode: node), self.nodes[id].state == .joining else { return }
+        let region = self.regions[self.nodes[id].rank].name
+        let leaving = self.nodes(of: region).filter { $0.state == .leaving }
+        self.setState(of: node, to: .leaving)
+        if let replaced = leaving.first(where: { $0.ringName == self.nodes[id].ringName }) {
+            self.setState(of: replaced.name, to: .member)
+        }
+        for other in leaving {
+            let zones = self.zonesOfNodes(in: region)
+            let lacksZone =
+                Set(zones).count < self.replicationFactor && !zones.contains(self.zone(of: other))
+            if zones.count < self.replicationFactor || lacksZone { self.setState(of: other.name, to: .member) }
+        }
+    }
+
+    private mutating func append(
+        _ name: String,
+        ringName: String,
+        to rank: Int,
+        as state: MemberState
+    ) {
+        let slot = Self.lowestFreeSlot(besides: self.nodes.filter { !$0.isGone }.map(\.slot))
+        self.nodes.append(
+            Node(
+                name: name,
+                ringName: ringName,
+                rank: rank,
+                state: state,
+                slot: slot,
+                since: self.version
+            )
+        )
+    }
+
+    private static func lowestFreeSlot(besides taken: [Int]) -> Int {
+        let taken = Set(taken)
+        return (0...).first { !taken.contains($0) }!
+    }
+}

@@ -1,0 +1,58 @@
+import ClusterFiles
+import ClusterProcesses
+import CommandKit
+import EventLoop
+public import Faults
+import JSON
+import Telemetry
+import Topology
+import UserText
+
+extension AWSServiceRouter {
+    /// Creates all service hosts, which read their saved state from the prepared directory.
+    public static func make(_ faults: FaultController) -> AWSServiceRouter {
+        let (cluster, processes) = (faults.cluster, faults.processes)
+        let context = ServiceContext(
+            loop: cluster.loop,
+            store: cluster.store.makeServiceStore(),
+            regions: { cluster.regionNames },
+            logEvent: { cluster.logEvent(Escape.terminal($0, max: .max)) },
+            allowsRemoteClients: !cluster.options.address.isLoopback
+        )
+        let queryRegion: AutoScalingHost.QueryRegion = { await processes.regionClient.send($0, $1, in: $2) }
+        let dependencies = BackupHost.Dependencies(
+            directory: cluster.directory,
+            isAttached: cluster.file.hasHosts,
+            queryRegion: queryRegion,
+            tables: { cluster.topology.tables },
+            ports: { processes.portsForJobs },
+            program: { () throws(ClusterError) in try processes.programs.file(toStart: .own) }
+        )
+        let dax = DaxHost(context, processes.dax) {
+            (cluster.topology, cluster.ports, cluster.options.portOffset)
+        }
+        let router = AWSServiceRouter(context, BackupHost(context, dependencies), dax)
+        router.monitoring.publishUsage(faults.telemetry.usage) { cluster.topology.tables.capacity }
+        let scaling = AutoScalingHost(context, router.monitoring, queryRegion: queryRegion)
+        scaling.discoverTables(from: faults.telemetry.usage)
+        router.add(scaling)
+        router.add(FISHost(context, router.monitoring, FISFaultAdapter(of: faults)))
+        router.add(RecoveryClusterHost(processes.routes))
+        router.add(KMSHost(context, processes, router.backups))
+        return router
+    }
+}
+
+extension Processes {
+    fileprivate var portsForJobs: JSONValue {
+        let nodes = self.cluster.regionNames.map { region in
+            let ports = self.members.filter { $0.region == region }.map(\.port)
+            return JSONValue.Member(region, .array(ports.map { .integer($0) }))
+        }
+        return [
+            "nodes": .object(nodes), "gateway": .integer(self.cluster.ports.gateway),
+            "storageKeys": self.cluster.store.locks.storageKeys.map { .string($0) } ?? .null,
+            "isClosedInside": .bool(self.cluster.store.locks.isClosedInside),
+        ]
+    }
+}

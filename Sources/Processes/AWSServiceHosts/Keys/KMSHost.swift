@@ -1,0 +1,141 @@
+public import AWSProtocols
+import ClusterFiles
+import ClusterProcesses
+public import CommandKit
+public import ControlAPI
+import HTTPClient
+import JSON
+public import KMSService
+public import Primitives
+import Topology
+
+/// Hosts KMS in every region, and propagates key states to the nodes and the backup host.
+@MainLoop public final class KMSHost: ServiceHost {
+    public let signingName = "kms"
+    private let context: ServiceContext
+    private let processes: Processes
+    private var cluster: ClusterContext { self.processes.cluster }
+    private let backups: BackupHost
+    private lazy var archiver = TableArchiver(self, self.context, self.processes, self.backups)
+    public private(set) var regions: [RegionKeys]
+    /// Counts the key changes that nodes must reload.
+    private var revision = 0
+    /// The revision that each node has loaded; a starting process reads the latest by itself.
+    private var loadedRevisions: [String: Int] = [:]
+    private var isCatchingUp = false
+    /// Whether the key file is up to date; nodes learn of keys only from that file.
+    private var isSaved = true
+
+    init(_ context: ServiceContext, _ processes: Processes, _ backups: BackupHost) {
+        self.context = context
+        self.processes = processes
+        self.backups = backups
+        let saved = context.store.load(RegionKeys.storeName) ?? [:]
+        self.regions = RegionKeys.all(saved: saved)
+        processes.hosts?.keys = SavedKeys(saved)
+        processes.hosts?.onNewerKeys = { [unowned self] in self.adopt($0) }
+        backups.keys = KMSKeyStates(self.regions)
+    }
+
+    subscript(region: String) -> RegionKeys {
+        get { self.regions.first { $0.region == region } ?? RegionKeys(region: region) }
+        set {
+            guard newValue != self[region] else { return }
+            self.saveKeys(self.regions.filter { $0.region != region } + [newValue])
+        }
+    }
+
+    /// Adopts the keys of another supervisor.
+    public func adopt(_ keys: SavedKeys) {
+        self.processes.hosts?.keys = keys
+        self.saveKeys(RegionKeys.all(saved: keys.json))
+    }
+
+    private func saveKeys(_ regions: [RegionKeys]) {
+        self.regions = regions
+        let saved = RegionKeys.saved(regions)
+        let shared = self.processes.hosts?.keys.replaced(by: saved, at: TimeText.now)
+        self.isSaved = self.context.store.save(shared?.json ?? saved, as: RegionKeys.storeName)
+        if self.isSaved, let shared { self.processes.hosts?.keys = shared }
+        let book = KMSKeyStates(regions)
+        if book != self.backups.keys { self.revision += 1 }
+        self.backups.keys = book
+    }
+
+    public func respond(to call: ServiceCall) async -> ServiceReply {
+        let (time, before) = (self.cluster.topology.tables.time, self.backups.keys)
+        let former = self.regions
+        let output: JSONValue
+        do throws(ServiceFailure) {
+            guard let input = call.json else {
+                throw ServiceFailure("SerializationException", "The request cannot be read.")
+            }
+            if ["DisableKey", "ScheduleKeyDeletion"].contains(call.operation) {
+                try self.checkVersions()
+            }
+            output = try self[call.region].handleRequest(call.operation, input, time, at: self.context.now)
+            guard self.isSaved || self.regions == former else {
+                self.saveKeys(former)
+                let text = "The keys could not be saved, so nothing was changed."
+                throw ServiceFailure("KMSInternalException", text, status: 500)
+            }
+        } catch {
+            return ServiceReply(error, .json11)
+        }
+        for (key, loss) in self.backups.keys.losses where loss != before.losses[key] {
+            self.context.logEvent("\(key) is \(loss.until == nil ? loss.cause.rawValue : "Enabled")")
+        }
+        // Update the nodes first: the client may use the key as soon as it has the response.
+        if self.backups.keys != before { await self.reloadKeysOnNodes() }
+        return ServiceReply(output, .json11)
+    }
+
+    /// Rejects key revocation while a node runs a binary that cannot read the resulting records.
+    private func checkVersions() throws(ServiceFailure) {
+        let older = self.processes.members.map(\.name).first {
+            self.processes.programs.program(of: $0).formats.newest < Formats.longTimeouts
+        }
+        guard let older else { return }
+        let text =
+            "Node \(older) runs an Atoll version without KMS; finish the upgrade: atoll "
+            + "cluster upgrade"
+        throw ServiceFailure("UnsupportedOperationException", text)
+    }
+
+    public func tick(now: WallTime) {
+        // A removed region's keys are deleted with it.
+        let present = self.regions.filter { self.context.regions().contains($0.region) }
+        if present.count < self.regions.count || !self.isSaved { self.saveKeys(present) }
+        for region in present.map(\.region) {
+            for key in self[region].advance(to: now) { self.context.logEvent("\(key) is Deleted") }
+            self.archiver.checkRegion(region)
+        }
+        guard !self.isCatchingUp, !self.staleNodes.isEmpty else { return }
+        self.isCatchingUp = true
+        MainLoop.start {
+            await self.reloadKeysOnNodes()
+            self.isCatchingUp = false
+        }
+    }
+
+    private var staleNodes: [NodeProcess] {
+        guard self.isSaved else { return [] }
+        return self.processes.members.filter {
+            $0.shouldRespond && self.loadedRevisions[$0.name] ?? 0 < self.revision
+        }
+    }
+
+    /// Makes the nodes reload the key file; a frozen or busy node is retried later.
+    public func reloadKeysOnNodes() async {
+        let (nodes, revision) = (self.staleNodes, self.revision)
+        await self.processes.hosts?.sendCommand(to: nodes.map(\.index))
+        let requests = nodes.map { NodeAPI.reloadKeys.request(port: $0.port) }
+        for (node, result) in zip(nodes, await self.cluster.http.sendAll(requests)) {
+            // An earlier binary does not have this route.
+            guard let status = try? result.get().status, [200, 404].contains(status) else {
+                continue
+            }
+            self.loadedRevisions[node.name] = max(self.loadedRevisions[node.name] ?? 0, revision)
+        }
+    }
+}

@@ -1,0 +1,97 @@
+import ClusterFiles
+import CommandKit
+import ControlAPI
+import EventLoop
+import Glibc
+
+/// Manages the process and the log of an agent's node.
+@MainLoop final class AgentNodeManager {
+    /// The nanoseconds after which a node that ignores SIGTERM is killed.
+    private static let gracePeriod: UInt64 = 8_000_000_000
+    /// The size above which the log is truncated once it has been forwarded.
+    private static let logBytesMax = 1 << 20
+
+    private let loop: EventLoop
+    private let log: String
+    private let onExit: @MainLoop () -> Void
+    /// The binary's path, read early because the kernel reports it as "deleted" once the file is
+    /// replaced.
+    private let program = AtollBinary.ownPath
+    private var child: ChildProcess?
+    private(set) var process: AgentReport.Process?
+    /// A description of how the last process exited.
+    private(set) var lastExit: String?
+    /// Whether the node exited because its data is corrupt, so that a restart would fail too.
+    var hasCorruptData = false
+    /// Whether the node exited unexpectedly for any other reason.
+    private(set) var hasFailed = false
+    private var isEnding = false
+    private var waiters: [CheckedContinuation<Void, Never>] = []
+    /// The offset in the log at which the last process started.
+    private var logStart = 0
+    private var forwardedBytes: Int
+
+    init(log: String, on loop: EventLoop, onExit: @escaping @MainLoop () -> Void) {
+        self.loop = loop
+        self.onExit = onExit
+        self.log = log
+        self.forwardedBytes = Files.size(log)
+    }
+
+    func start(_ arguments: [String]) throws(LoopError) {
+        precondition(self.child == nil, "the node runs already")
+        let log = try Files.openLog(self.log)
+        defer { close(log) }
+        self.logStart = Files.size(self.log)
+        let command = ChildProcess.Command(self.program, arguments, output: log)
+        let child = try self.loop.spawn(command) { self.handleExit(status: $0, signal: $1) }
+        self.child = child
+        self.process = AgentReport.Process(id: randomName(), pid: child.pid)
+        self.isEnding = false
+    }
+
+    private func handleExit(status: Int64, signal: Int32) {
+        (self.child, self.process) = (nil, nil)
+        self.hasCorruptData = signal == 0 && status == Int64(ExitCode.corruptData)
+        self.hasFailed = !self.isEnding && !self.hasCorruptData
+        let lastLine = Files.lastLine(self.log, after: self.logStart) ?? "?"
+        let end = ChildProcess.exitDescription(status: status, signal: signal)
+        let cause = self.hasCorruptData ? "its data is corrupt" : end
+        self.lastExit = signal != 0 ? end : "\(cause): \(lastLine.trimmingPrefix("atoll: "))"
+        self.forwardLog()
+        for waiter in self.waiters { waiter.resume() }
+        self.waiters = []
+        self.onExit()
+    }
+
+    func set(isFrozen: Bool) {
+        guard let process = self.process, process.isFrozen != isFrozen,
+            (try? self.child?.kill(isFrozen ? SIGSTOP : SIGCONT)) != nil
+        else { return }
+        self.process?.isFrozen = isFrozen
+    }
+
+    /// Stops the process and waits until it has exited.
+    func stop(gracefully: Bool) async {
+        guard let child = self.child else { return }
+        self.isEnding = true
+        try? child.kill(gracefully ? SIGTERM : SIGKILL)
+        // A frozen process would not see the request.
+        self.set(isFrozen: false)
+        let killTimer = self.loop.timer(afterNanoseconds: Self.gracePeriod) { try? child.kill(SIGKILL) }
+        await withCheckedContinuation { self.waiters.append($0) }
+        killTimer.cancel()
+    }
+
+    /// Copies the node's new log output to the agent's standard output.
+    func forwardLog() {
+        let size = Files.size(self.log)
+        guard size > self.forwardedBytes else { return self.forwardedBytes = size }
+        let limit = min(size - self.forwardedBytes, Self.logBytesMax)
+        Files.write(Files.tail(self.log, limit: limit), to: STDOUT_FILENO)
+        self.forwardedBytes = size
+        if size > Self.logBytesMax, truncate(self.log, 0) == 0 {
+            (self.forwardedBytes, self.logStart) = (0, 0)
+        }
+    }
+}

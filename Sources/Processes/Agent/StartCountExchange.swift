@@ -1,0 +1,70 @@
+import CommandKit
+import ControlAPI
+import HTTPClient
+import JSON
+import Primitives
+import Topology
+
+/// Exchanges start counts with the other agents of a region.
+///
+/// A folder restored from a copy has a lower count. Its node has forgotten later Raft promises, so
+/// it treats its data as corrupt. On one machine the supervisor keeps these counts.
+@MainLoop final class StartCountExchange {
+    private let settings: AgentSettings
+    private let http: HTTPClient
+    private let file: String
+    private(set) var known: PeerStartCounts
+    private var announcement: AgentAPI.Start?
+    /// The ports of the agents that have not confirmed the announcement.
+    private var unconfirmedPorts: [UInt16] = []
+    private var isSending = false
+
+    init(_ settings: AgentSettings, _ folder: AgentFolder, _ http: HTTPClient) {
+        self.settings = settings
+        self.http = http
+        self.file = folder.path + "/starts.json"
+        self.known = PeerStartCounts((try? JSONValue(parsing: Files.read(self.file))) ?? [:])
+    }
+
+    /// Saves the start count that another agent reports.
+    func recordPeerStart(_ announcement: AgentAPI.Start) throws(APIError) -> Acknowledgment {
+        guard self.settings.topology.node(named: announcement.node) != nil else {
+            throw APIError(400, "has no such node")
+        }
+        var known = self.known
+        known.record(UInt32(clamping: announcement.start), of: announcement.node, disk: announcement.disk)
+        do throws(FileError) {
+            try Files.writeDurably(known.json.serialized(), to: self.file)
+        } catch {
+            throw APIError(500, error.description)
+        }
+        self.known = known
+        return Acknowledgment()
+    }
+
+    /// Sends the node's start count to the agents of its region that have not confirmed it.
+    ///
+    /// The node must already have served with this data.
+    func announceStart(of folder: AgentFolder) async {
+        guard let start = folder.startCount else { return }
+        let own = self.settings.node
+        let announcement = AgentAPI.Start {
+            ($0.node, $0.disk, $0.start) = (own.name, folder.identity.disk, UInt64(start))
+        }
+        if announcement != self.announcement {
+            let ports = self.settings.agentPorts
+            let others = self.settings.region.filter { $0 != Int(own.id.index) }
+            (self.announcement, self.unconfirmedPorts) = (announcement, others.map { ports[$0] })
+        } else if self.isSending {
+            return
+        }
+        self.isSending = true
+        let targets = self.unconfirmedPorts
+        let results = await self.http.sendAll(
+            targets.map { AgentAPI.recordStart.request(announcement, port: $0) }
+        )
+        self.isSending = false
+        guard announcement == self.announcement else { return }
+        self.unconfirmedPorts = zip(targets, results).filter { $1.okJSON == nil }.map(\.0)
+    }
+}

@@ -1,0 +1,71 @@
+public import CommandKit
+public import JSON
+
+/// Stores user-defined AWS resources in the cluster's directory, one JSON file per name.
+@MainLoop public final class ServiceStateStore {
+    private let folder: String
+    /// Whether a saved file must survive a power cut.
+    public let isSynced: Bool
+    /// False once the directory has been deleted or replaced.
+    private let isOurs: () -> Bool
+    private let warn: (String) -> Void
+    private var hasFailed = false
+
+    init(
+        folder: String,
+        isSynced: Bool,
+        isOurs: @escaping () -> Bool,
+        warn: @escaping (String) -> Void
+    ) {
+        self.folder = folder
+        self.isSynced = isSynced
+        self.isOurs = isOurs
+        self.warn = warn
+    }
+
+    private func path(_ name: String) -> String { "\(self.folder)/\(name).json" }
+
+    /// Returns a saved file, or nil if there is none.
+    ///
+    /// An unreadable file is moved to an unused name, and the warning ends with `advice`.
+    public func load(
+        _ name: String,
+        advice: String = "create the resources that it defined again"
+    ) -> JSONValue? {
+        let path = self.path(name)
+        guard Files.exists(path) else { return nil }
+        if let json = try? JSONValue(parsing: Files.read(path)) { return json }
+        var number = 1
+        while Files.exists("\(path).corrupt-\(number)") { number += 1 }
+        let aside = "\(path).corrupt-\(number)"
+        let isMoved = (try? Files.move(path, to: aside)) != nil
+        self.warn("\(path) cannot be read\(isMoved ? " and was moved to " + aside : ""): \(advice)")
+        return nil
+    }
+
+    /// Saves a file; a failure is logged once, and the cluster runs without the file.
+    ///
+    /// - Returns: whether the file was saved.
+    @discardableResult
+    public func save(_ value: JSONValue, as name: String) -> Bool {
+        guard self.isOurs() else { return false }
+        do throws(FileError) {
+            if !Files.isDirectory(self.folder) {
+                try Files.createDirectory(self.folder)
+                if self.isSynced { try Files.sync(Files.directory(of: self.folder)) }
+            }
+            if self.isSynced {
+                try Files.writeDurably(value.serialized(), to: self.path(name))
+            } else {
+                try Files.write(value.serialized(), to: self.path(name))
+            }
+            self.hasFailed = false
+        } catch {
+            if !self.hasFailed {
+                self.warn("\(error): the change will be lost when the cluster stops")
+            }
+            self.hasFailed = true
+        }
+        return !self.hasFailed
+    }
+}

@@ -1,0 +1,181 @@
+import ClusterFiles
+public import CommandKit
+public import ControlAPI
+public import DNSFailover
+import JSON
+import Topology
+
+/// Owns the routing controls, which survive restarts of the gateway and the cluster, and serves the
+/// API of the gateway's global endpoint.
+@MainLoop public final class RoutingController {
+    public enum Rejection: Error {
+        case noEndpoint
+        case control(RoutingControls.Rejection)
+        /// The controls are saved, and the gateway receives them when it responds again.
+        case gatewaySilent
+    }
+
+    private static let file = "routing-controls"
+
+    private unowned let processes: Processes
+    private var cluster: ClusterContext { self.processes.cluster }
+    private let store: ServiceStateStore
+    public private(set) var controls: RoutingControls
+    private var checks = false
+    /// The routing controls that the gateway has confirmed; nil while they are unknown.
+    private var confirmedRouting: GatewayAPI.RoutingRequest?
+    /// Serializes updates, so that they reach the gateway in order.
+    private let updateLock = AsyncMutex()
+
+    /// Loads the saved controls; the cluster's directory must already be prepared.
+    init(of processes: Processes) {
+        self.processes = processes
+        self.store = processes.cluster.store.makeServiceStore()
+        self.controls = RoutingControls(off: self.store.load(Self.file)?.texts("off") ?? [])
+    }
+
+    /// The regions that have a routing control; empty without a global endpoint.
+    public var regions: [String] {
+        self.cluster.topology.routing == nil ? [] : self.cluster.regionNames
+    }
+
+    /// The routing controls that the gateway should have.
+    public var desiredRouting: GatewayAPI.RoutingRequest {
+        let withheld = self.withheld.keys.sorted()
+        // With every region off, the router would choose among all, including withheld ones.
+        let isLastResort =
+            self.eligibleRegions.count < self.regions.count && !self.eligibleRegions.contains(where: self.controls.isOn)
+        let off = withheld + (isLastResort ? [] : self.controls.off)
+        return .init { ($0.off, $0.checks) = (off, self.checks) }
+    }
+
+    /// Whether the gateway's routing controls may be out of date.
+    public var isBehind: Bool { self.checks && !self.regions.isEmpty && self.confirmedRouting != self.desiredRouting }
+
+    /// The regions that are off regardless of their control, with reasons; empty if all would be.
+    ///
+    /// A removed region stays in the list, because the gateway knows it until its next reload.
+    private var withheld: [String: String] {
+        var reasons: [String: String] = [:]
+        // If two regions have the same name, the later one wins.
+        for region in self.cluster.membershipRecord.regions {
+            reasons[region.name] =
+                switch region.state {
+                case .new: "joining"
+                case .established: region.awaitedTables.isEmpty ? nil : "joining"
+                case .leaving, .gone: "leaving"
+                }
+        }
+        return self.regions.contains { reasons[$0] == nil } ? reasons : [:]
+    }
+
+    /// The regions that are eligible for client traffic.
+    private var eligibleRegions: [String] {
+        let withheld = self.withheld
+        return self.regions.filter { withheld[$0] == nil }
+    }
+
+    /// Enables health checks, once the regions serve.
+    public func enableHealthChecks() async {
+        self.checks = true
+        await self.syncIfBehind()
+    }
+
+    /// Sends the routing controls unless the gateway has confirmed them.
+    public func syncIfBehind() async {
+        if self.isBehind { _ = await self.sendToGateway() }
+    }
+
+    /// Sets the controls atomically, and returns the endpoint's new state.
+    public func set(_ states: [(region: String, isOn: Bool)], overridesRule: Bool)
+        async throws(Rejection) -> GatewayAPI.Routing
+    {
+        guard !self.regions.isEmpty else { throw .noEndpoint }
+        let before = self.controls
+        var controls = before
+        do throws(RoutingControls.Rejection) {
+            try controls.set(states, among: self.regions, overridesRule: overridesRule)
+        } catch {
+            throw .control(error)
+        }
+        guard overridesRule || self.eligibleRegions.contains(where: controls.isOn) else {
+            throw .control(.noneWouldBeOn)
+        }
+        self.controls = controls
+        self.store.save(["off": .array(controls.off.map { .string($0) })], as: Self.file)
+        for region in self.regions where before.isOn(region) != self.controls.isOn(region) {
+            self.cluster.logEvent(
+                "routing to \(region) is switched \(before.isOn(region) ? "off" : "on")"
+            )
+        }
+        _ = await self.processes.gateway.waitUntilServing(withinMilliseconds: 2_000)
+        guard let status = await self.sendToGateway() else { throw .gatewaySilent }
+        return status
+    }
+
+    /// Returns the global endpoint's state; nil if there is none or the gateway does not respond.
+    public func routing(withinMilliseconds timeout: UInt64 = 2_000) async -> GatewayAPI.Routing? {
+        self.regions.isEmpty ? nil : await self.call(GatewayAPI.routing, NoParameters(), timeout)
+    }
+
+    private func sendToGateway() async -> GatewayAPI.Routing? {
+        await self.updateLock.lock()
+        defer { self.updateLock.unlock() }
+        let desired = self.desiredRouting
+        self.confirmedRouting = nil
+        let status = await self.call(GatewayAPI.setRouting, desired, 2_000)
+        if status != nil { self.confirmedRouting = desired }
+        return status
+    }
+
+    /// Calls the gateway, and adds to its response why regions are withheld.
+    private func call<Request>(
+        _ route: Route<Request, GatewayAPI.Routing>,
+        _ request: Request,
+        _ timeout: UInt64
+    ) async -> GatewayAPI.Routing? {
+        let (http, port) = (self.cluster.http, self.cluster.ports.gateway)
+        guard
+            var routing = await http.call(route, request, port: port, timeoutMilliseconds: timeout)
+        else { return nil }
+        let withheld = self.withheld
+        for (index, region) in routing.regions.enumerated() {
+            routing.regions[index].withheld = .some(withheld[region.region])
+        }
+        return routing
+    }
+
+    // MARK: The control API
+
+    public func report() async throws(APIError) -> GatewayAPI.Routing {
+        if let routing = await self.routing() { return routing }
+        throw self.regions.isEmpty ? .noGlobalEndpoint : Self.gatewaySilent
+    }
+
+    public func switchRegion(_ request: RouteSwitch) async throws(APIError) -> GatewayAPI.Routing {
+        do throws(Rejection) {
+            return try await self.set([(request.region, request.on)], overridesRule: request.force)
+        } catch {
+            switch error {
+            case .noEndpoint: throw .noGlobalEndpoint
+            case .gatewaySilent: throw Self.gatewaySilent
+            case .control(.unknownRegion(let name)):
+                try self.cluster.check(regions: [name])
+                throw APIError(400, "there is no region \(name)")
+            case .control(.noneWouldBeOn):
+                throw APIError(
+                    409,
+                    "at least one region must stay on, not counting regions that are joining or "
+                        + "leaving",
+                    hint: "Switch another one on first: atoll route on REGION; or add --force."
+                )
+            }
+        }
+    }
+
+    private static let gatewaySilent = APIError(
+        503,
+        "the gateway does not respond",
+        hint: "Routing controls are saved and apply when the gateway is back. See: atoll status"
+    )
+}

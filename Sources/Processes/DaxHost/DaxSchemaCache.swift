@@ -1,0 +1,120 @@
+import DataModel
+import DaxCore
+import DynamoAPI
+import EventLoop
+import HTTP
+import HTTPClient
+import JSON
+import Primitives
+
+/// Caches tables' key schemas from DescribeTable.
+///
+/// A stale schema stays in use while it is refetched, so cache hits continue when the region is
+/// down.
+final class DaxSchemaCache {
+    private unowned let server: CacheServer
+    private var schemas: [String: (schema: KeySchema, askedAt: Instant)] = [:]
+    private var waiting: [String: [(Result<KeySchema, ServiceError>) -> Void]] = [:]
+
+    private var preparedAt = Instant.zero
+
+    init(_ server: CacheServer) { self.server = server }
+
+    func cachedSchema(of table: String) -> KeySchema? {
+        guard let (schema, askedAt) = self.schemas[table] else { return nil }
+        let now = self.server.now
+        if now.since(askedAt) > CacheHostLimits.schemaLifetime {
+            self.schemas[table]?.askedAt = now
+            self.describe(table) { _ in }
+        }
+        return schema
+    }
+
+    /// Fetches the missing schemas of tables that have cache entries, at most five times a second.
+    ///
+    /// A DAX client needs the schema for every hit, and the database may be down by then.
+    func prefetch(_ tables: some Sequence<String>) {
+        let now = self.server.now
+        guard now.since(self.preparedAt) >= CacheHostLimits.schemaTimeout else { return }
+        self.preparedAt = now
+        for table in tables where self.isMissing(table) && self.waiting[table] == nil {
+            self.describe(table) { _ in }
+        }
+    }
+
+    func isMissing(_ table: String) -> Bool { self.schemas[table] == nil }
+
+    func invalidate(_ table: String) { self.schemas[table] = nil }
+
+    /// Looks up the tables' schemas.
+    ///
+    /// With `isFresh`, a cached schema is used only if the database does not respond promptly.
+    func fetch(
+        _ tables: [String],
+        isFresh: Bool = false,
+        found: [String: KeySchema] = [:],
+        done: @escaping (Result<[String: KeySchema], ServiceError>) -> Void
+    ) {
+        var found = found
+        for table in tables where found[table] == nil {
+            if !isFresh, let schema = self.cachedSchema(of: table) {
+                found[table] = schema
+                continue
+            }
+            var isOver = false
+            let resume = { (result: Result<KeySchema, ServiceError>) in
+                guard !isOver else { return }
+                isOver = true
+                switch self.schemas[table].map({ .success($0.schema) }) ?? result {
+                case .failure(let error): done(.failure(error))
+                case .success(let schema):
+                    found[table] = schema
+                    self.fetch(tables, isFresh: isFresh, found: found, done: done)
+                }
+            }
+            if let known = self.schemas[table]?.schema {
+                self.server.loop.timer(afterNanoseconds: CacheHostLimits.schemaTimeout) {
+                    resume(.success(known))
+                }
+            }
+            return self.describe(table, done: resume)
+        }
+        done(.success(found))
+    }
+
+    private func describe(
+        _ table: String,
+        done: @escaping (Result<KeySchema, ServiceError>) -> Void
+    ) {
+        self.waiting[table, default: []].append(done)
+        guard self.waiting[table]?.count == 1 else { return }
+        let body: JSONValue = ["TableName": .string(table)]
+        let request = CacheHeaders.request(named: "DescribeTable").bytes(body: body.serialized())
+        self.server.database.send(request) { outcome in
+            var result = Result<KeySchema, ServiceError>.failure(.cacheUnreachable)
+            if case .responded(let response) = outcome {
+                result = Self.parseSchema(Array(response.body), status: response.status)
+            }
+            self.store(result, of: table)
+            for done in self.waiting.removeValue(forKey: table) ?? [] { done(result) }
+        }
+    }
+
+    private func store(_ result: Result<KeySchema, ServiceError>, of table: String) {
+        if case .failure(let error) = result, error.kind != .resourceNotFound { return }
+        let (former, schema) = (self.schemas[table]?.schema, try? result.get())
+        if former == nil, self.schemas.count >= CacheHostLimits.schemasMax { self.schemas = [:] }
+        self.schemas[table] = schema.map { ($0, self.server.now) }
+        let isGone = schema == nil && self.server.node.store.tables[table] != nil
+        if isGone || former != nil && former != schema { self.server.step(.flush(table)) }
+    }
+
+    private static func parseSchema(_ body: [UInt8], status: Int) -> Result<KeySchema, ServiceError> {
+        guard status == 200 else {
+            let error = UpstreamResponseReader.error(status: status, body: body)
+            return .failure(error.kind == .resourceNotFound ? .requestedResourceNotFound : error)
+        }
+        let keys = TableKeys((try? JSONValue(parsing: body))?["Table"])
+        return keys.map { .success($0.schema) } ?? .failure(.requestedResourceNotFound)
+    }
+}

@@ -1,0 +1,98 @@
+import ControlAPI
+import HTTP
+import RequestFaults
+
+/// One active request fault, with its counters and recent hits.
+final class ActiveFaultRule {
+    private static let hitsMax = 100
+
+    let definition: RequestRule
+    var rule: EffectRule
+    var isRemoved = false
+    private var hits: [RuleStatus.Hit] = []
+    private var skipped: UInt64 = 0
+    private var skipReason: String?
+
+    init(_ definition: RequestRule) throws(GatewayError) {
+        let selector = definition.selector
+        self.definition = definition
+        do throws(EffectRule.Rejection) {
+            self.rule = try EffectRule(
+                effect: definition.effect,
+                region: selector.region,
+                operations: selector.operations,
+                table: selector.table,
+                index: selector.index,
+                key: selector.key,
+                nth: selector.nth,
+                times: selector.times,
+                sharePpm: selector.sharePpm,
+                seed: selector.seed,
+                error: definition.error,
+                latencyUs: definition.latencyUs
+            )
+        } catch {
+            throw .malformed(error.message)
+        }
+    }
+
+    /// Returns the fault that a client requests in its query string, or nil if there is none.
+    static func requested(in query: ArraySlice<UInt8>) throws(GatewayError) -> ActiveFaultRule? {
+        let parameters = PercentCoding.parameters(in: query)
+        func value(_ name: String) -> String? { parameters.first { $0.name == name }?.value }
+        guard let effect = value(RequestEffect.parameter) else { return nil }
+        // This rule is never removed, so only a timeout bounds the write's wait. Keep the default
+        // short.
+        let isLate = effect == RequestEffect.lateWrite.rawValue
+        let latency = value("latencyUs") ?? (isLate ? "5000000" : nil)
+        guard latency.map({ UInt64($0) != nil }) ?? true else {
+            throw .malformed("latencyUs must be a whole number of microseconds")
+        }
+        return try ActiveFaultRule(
+            RequestRule {
+                ($0.id, $0.effect, $0.error) = (RequestEffect.parameter, effect, value("error"))
+                ($0.selector.table, $0.selector.index) = (value("table"), value("index"))
+                ($0.selector.key, $0.latencyUs) = (value("key"), latency.flatMap { UInt64($0) })
+            }
+        )
+    }
+
+    /// A copy for one health check of the global endpoint, which must not use up counters.
+    ///
+    /// Health checks meet only the endpoint faults that hit a request regardless of its position.
+    var forHealthCheck: ActiveFaultRule? {
+        guard self.rule.isEndpointFault, self.rule.counter.isUnlimited else { return nil }
+        var definition = self.definition
+        definition.selector.seed = .random(in: 0 ... .max)
+        return try? ActiveFaultRule(definition)
+    }
+
+    var status: RuleStatus {
+        RuleStatus {
+            ($0.id, $0.hits) = (self.definition.id, self.hits)
+            ($0.matched, $0.hitCount) = (self.rule.counter.matched, self.rule.counter.hits)
+            ($0.skipped, $0.skipReason) = (self.skipped, self.skipReason)
+        }
+    }
+
+    /// Counts a selected request to which the effect cannot apply.
+    ///
+    /// The reason for an unrelated request, such as a write under `stale-read`, replaces no other.
+    func recordSkip(_ reason: String, isUnrelated: Bool = false) {
+        self.skipped += 1
+        if !isUnrelated || self.skipReason == nil { self.skipReason = reason }
+    }
+
+    /// Turns a reservation into a hit.
+    func recordHit(_ hit: RuleStatus.Hit) {
+        self.rule.counter.endReservation(isHit: true)
+        self.hits.append(hit)
+        if self.hits.count > Self.hitsMax { self.hits.removeFirst() }
+    }
+
+    /// Replaces the outcome of a hit, if it is still listed.
+    func setOutcome(_ outcome: String, ofHit number: UInt64) {
+        guard let index = self.hits.lastIndex(where: { $0.number == number }) else { return }
+        self.hits[index].outcome = outcome
+    }
+}

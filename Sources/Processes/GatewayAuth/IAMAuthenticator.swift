@@ -1,0 +1,257 @@
+import Authorization
+public import ControlAPI
+import DynamoAPI
+public import EventLoop
+public import Gateway
+import Glibc
+import HTTP
+import JSON
+import Primitives
+import SigV4
+public import Topology
+
+/// Authenticates callers, evaluates their IAM policies and writes the audit trail.
+///
+/// While policies are enforced, it rejects any request that it cannot decode or evaluate.
+public final class IAMAuthenticator: GatewayAuthenticator {
+    private let settings: SecuritySettings
+    /// Whether any setting needs requests to be checked; optional TLS alone does not.
+    private let inspectsRequests: Bool
+    private let keys: KeysFile
+    private let tables: TableAccessCache
+    private let trail: AuditTrailWriter?
+    private let explainer: PolicyExplainService
+    @exclusivity(unchecked) private var headers = HeaderLines()
+    @exclusivity(unchecked) private var verifier = SignatureVerifier()
+    @exclusivity(unchecked) private var shortlists = PolicyMatchCache()
+
+    /// Throws if the audit trail cannot be opened.
+    public init(
+        _ settings: SecuritySettings,
+        keysFile: String,
+        auditFile: String,
+        on loop: EventLoop
+    ) throws(LoopError) {
+        self.settings = settings
+        self.inspectsRequests =
+            settings.signatures == .checked || settings.policies == .enforced
+            || settings.audit != .off || settings.tls == .required
+        self.keys = KeysFile(keysFile, on: loop)
+        self.tables = TableAccessCache(on: loop)
+        self.trail = settings.audit == .off ? nil : try AuditTrailWriter(auditFile, on: loop)
+        self.explainer = PolicyExplainService(
+            keys: self.keys,
+            tables: self.tables,
+            isSecure: settings.tls != .off
+        )
+    }
+
+    public func authenticate(_ candidate: AuthCandidate) {
+        guard self.inspectsRequests, !candidate.isHealthCheck else { return candidate.allow() }
+        self.headers.read(candidate.request, candidate.bytes)
+        let now = WallTime(nanoseconds: readClock(CLOCK_REALTIME))
+        guard self.settings.tls != .required || candidate.isSecure || self.isFromAtollTool(candidate) else {
+            let error = ServiceError.notSecure
+            return self.rejectUnauthenticated(candidate, type: error.kind.typeName, message: error.message, now: now)
+        }
+        let caller: Caller
+        do throws(SignatureError) {
+            caller = try self.caller(of: candidate, now: now)
+        } catch {
+            return self.rejectUnauthenticated(candidate, type: error.typeName, message: error.message, now: now)
+        }
+        guard self.settings.policies == .enforced || self.trail != nil else {
+            return candidate.allow()
+        }
+        if case .atoll = caller, candidate.isRoutingHealthCheck { return candidate.allow() }
+        if case .holder(let holder) = caller, self.allowsWithoutDecoding(candidate, of: holder.identity) {
+            return candidate.allow()
+        }
+        self.authorize(IdentifiedRequest(candidate, of: caller, self.requestContext(for: candidate, now: now)))
+    }
+
+    // MARK: Authentication
+
+    /// Whether the request comes from an Atoll command that the cluster's user runs.
+    ///
+    /// It needs no signature, because that user can read the keys anyway.
+    private func isFromAtollTool(_ candidate: AuthCandidate) -> Bool {
+        self.headers.value(HTTPRequestBuilder.toolHeader, in: candidate.bytes) != nil
+            && candidate.isFromLocalOwner
+    }
+
+    private func caller(of candidate: AuthCandidate, now: WallTime) throws(SignatureError) -> Caller {
+        if self.isFromAtollTool(candidate) { return .atoll }
+        guard self.settings.signatures == .checked else { return .unknown }
+        guard let sent = candidate.chunked else {
+            return try self.verifySignature(of: candidate.request, bytes: candidate.bytes, for: candidate, now: now)
+        }
+        self.headers.read(sent.request, sent.bytes)
+        defer { self.headers.read(candidate.request, candidate.bytes) }
+        return try self.verifySignature(of: sent.request, bytes: sent.bytes, for: candidate, now: now)
+    }
+
+    private func verifySignature(
+        of request: HTTPRequest,
+        bytes: [UInt8],
+        for candidate: AuthCandidate,
+        now: WallTime
+    ) throws(SignatureError) -> Caller {
+        let claim = try SignatureClaim(request, bytes, self.headers)
+        let terms = SignatureRequirements(
+            region: candidate.signingRegion,
+            service: candidate.signingName,
+            maxClockSkew: self.settings.clockDifference
+        )
+        try claim.check(terms, now: now)
+        guard let holder = self.keys.holder(of: claim.keyID) else { throw .unknownKey }
+        try self.verifier.verify(
+            claim,
+            by: holder.secret,
+            of: request,
+            bytes,
+            self.headers,
+            now: now
+        )
+        return .holder(holder)
+    }
+
+    private func rejectUnauthenticated(_ candidate: AuthCandidate, type: String, message: String, now: WallTime) {
+        if let trail = self.trail, trail.reserveUnauthenticatedRecord() {
+            let identified = IdentifiedRequest(candidate, of: .unknown, self.requestContext(for: candidate, now: now))
+            let event = identified.auditEvent(nil)
+            candidate.observeResponse { trail.write(event, response: $0) }
+        }
+        let body: JSONValue = [
+            "__type": .string(type), "message": .string(message),
+        ]
+        candidate.reject(status: 400, type: type, body: body.serialized())
+    }
+
+    private func requestContext(for candidate: AuthCandidate, now: WallTime) -> RequestOrigin {
+        let bytes = candidate.bytes
+        let agent = self.headers.value("user-agent", in: bytes).map {
+            String(decoding: bytes[$0].prefix(1_024), as: UTF8.self)
+        }
+        return RequestOrigin(
+            now: now,
+            address: candidate.address,
+            userAgent: agent,
+            isSecure: candidate.isSecure
+        )
+    }
+
+    // MARK: Authorization
+
+    /// Whether the fast path allows an item request without decoding it.
+    ///
+    /// It covers most item requests, unless all requests are audited.
+    private func allowsWithoutDecoding(_ candidate: AuthCandidate, of identity: Identity) -> Bool {
+        let (request, bytes) = (candidate.request, candidate.bytes)
+        guard self.settings.policies == .enforced, self.settings.audit != .all,
+            candidate.service == nil, request.method == .post, request.path.count == 1,
+            request.contentEncoding.isEmpty,
+            let operation = OperationRegistry.operation(target: bytes[request.operation]),
+            let glance = FastPathAuthorizer(operation, body: request.body, in: bytes, region: candidate.region),
+            let table = self.tables.cached(glance.locator, in: candidate.regions)
+        else { return false }
+        return glance.allows(identity, table, self.shortlists)
+    }
+
+    private func authorize(_ identified: IdentifiedRequest) {
+        let isEnforced = self.policySubject(of: identified) != nil
+        guard isEnforced || self.isAudited(identified) else { return self.auditAndFinish(identified) }
+        let call: AuthorizationRequest
+        do throws(ServiceError) {
+            call = try identified.decodeCall()
+        } catch {
+            return self.auditAndFinish(identified, rejection: isEnforced ? error : nil)
+        }
+        let regions = identified.candidate.regions
+        if let tables = call.tables({ self.tables.cached($0, in: regions) }) {
+            return self.enforcePolicies(on: identified, using: RequestAuthorizer(call, tables: tables, identified.context))
+        }
+        self.tables.lookUp(call.tableLocators, in: regions) { tables, isKnown in
+            let evaluation = RequestAuthorizer(call, tables: tables, identified.context)
+            guard isKnown || !isEnforced else {
+                return self.auditAndFinish(identified, evaluation, rejection: .policyUnavailable)
+            }
+            self.enforcePolicies(on: identified, using: evaluation)
+        }
+    }
+
+    private func enforcePolicies(on identified: IdentifiedRequest, using evaluation: RequestAuthorizer) {
+        guard let identity = self.policySubject(of: identified)?.identity,
+            let rejection = evaluation.rejection(of: identity, &self.shortlists)
+        else { return self.auditAndFinish(identified, evaluation) }
+        if rejection.kind == .accessDenied { self.explainer.recordDenial(evaluation, of: identity) }
+        self.auditAndFinish(identified, evaluation, rejection: rejection)
+    }
+
+    /// Returns the caller whose policies apply, or nil if none are enforced.
+    private func policySubject(of identified: IdentifiedRequest) -> KeyHolder? {
+        guard self.settings.policies == .enforced, case .holder(let holder) = identified.caller else {
+            return nil
+        }
+        return holder
+    }
+
+    private func isAudited(_ identified: IdentifiedRequest) -> Bool {
+        self.settings.audit == .all || self.settings.audit == .control && !identified.isDataOperation
+    }
+
+    private func auditAndFinish(_ identified: IdentifiedRequest, _ evaluation: RequestAuthorizer? = nil, rejection: ServiceError? = nil) {
+        let isAudited = self.isAudited(identified)
+        let changesTables = rejection == nil && identified.mayChangeTables
+        if isAudited || changesTables {
+            let event = isAudited ? identified.auditEvent(evaluation) : nil
+            identified.candidate.observeResponse { [tables, trail] response in
+                // Invalidate before the response is sent, so that the client's next request sees
+                // its change.
+                if changesTables { tables.invalidateAll() }
+                if let event { trail?.write(event, response: response) }
+            }
+        }
+        guard let rejection else { return identified.candidate.allow() }
+        identified.reject(rejection)
+    }
+
+    // MARK: The gateway's calls
+
+    public func reloadKeys() -> GatewayAPI.AuthStatus {
+        self.keys.refresh()
+        return .init { ($0.keysFault, $0.trail) = (self.keys.loadError, self.trail?.status) }
+    }
+
+    public func explain(
+        _ request: GatewayAPI.AuthRequest,
+        _ regions: RegionDirectory,
+        _ reply: RouteReply<GatewayAPI.Explanation>
+    ) throws(APIError) {
+        try self.explainer.explain(request, regions, reply)
+    }
+
+    public func flush() { self.trail?.flush() }
+
+    public func close() {
+        self.keys.close()
+        self.trail?.flush()
+    }
+}
+
+extension ServiceError {
+    fileprivate static let notSecure = ServiceError(
+        .accessDenied,
+        "This cluster requires TLS. Use https:// in the endpoint."
+    )
+
+    fileprivate static let policyUnavailable = ServiceError(
+        .serviceUnavailable,
+        "Cannot read the table's policy: no node of the region responds."
+    )
+}
+
+func log(_ text: String) {
+    let line = Array("atoll gateway: \(text)\n".utf8)
+    _ = write(STDERR_FILENO, line, line.count)
+}

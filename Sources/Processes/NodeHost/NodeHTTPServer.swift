@@ -1,0 +1,523 @@
+import Compression
+public import DynamoAPI
+public import EventLoop
+import Glibc
+public import HTTP
+public import NodeCore
+public import Primitives
+import RequestFaults
+
+/// Serves the DynamoDB API on a node's own port.
+///
+/// It reads each request from an HTTP connection or a gateway channel, decodes it, waits for room
+/// in its lane, and submits it to the core. The host later passes the core's result to `respond`.
+public final class NodeHTTPServer {
+    /// A request on a path below `/_atoll/`.
+    public struct ControlRequest {
+        public var isPost: Bool
+        public var hasControlHeader: Bool
+        public var path: String
+        public var query: String
+        public var body: [UInt8]
+        public var id: RequestID
+    }
+
+    private let loop: EventLoop
+    private let limits: NodeServerLimits
+    private let lanes: ClientAdmissionLanes
+    private var listener: TCPListener?
+    @exclusivity(unchecked) private var writer: ResponseWriter
+    /// The client of each request in flight, by the request's number.
+    @exclusivity(unchecked) private var pending = SlotTable<ClientConnection>()
+    /// The pending requests that ask for a stale read.
+    @exclusivity(unchecked) private var staleReads: [RequestID: (RequestEffect, RequestFilter)] =
+        [:]
+    /// The open client connections, oldest first.
+    @exclusivity(unchecked) private var connections: [ClientConnection] = []
+    @exclusivity(unchecked) private var requests = RequestLedger()
+    private let onOperation: (Operation, RequestID) -> Void
+    private let onControl: (ControlRequest) -> Void
+    private let endpoint: ServiceEndpoint
+    private let reachability: () -> NodeReachability
+    /// Whether to reject requests from browsers.
+    ///
+    /// A browser runs as the cluster's user, so a web page could otherwise bypass the gateway's
+    /// authentication.
+    @exclusivity(unchecked) var rejectsBrowsers = false
+    /// The requests' trace spans, or nil if tracing is off.
+    @exclusivity(unchecked) var spans: RequestSpans?
+
+    public init(
+        loop: EventLoop,
+        seed: UInt64,
+        endpoint: ServiceEndpoint,
+        limits: NodeServerLimits = NodeServerLimits(),
+        bytesRead: @escaping () -> UInt64,
+        reachability: @escaping () -> NodeReachability,
+        onOperation: @escaping (Operation, RequestID) -> Void,
+        onControl: @escaping (ControlRequest) -> Void
+    ) {
+        self.loop = loop
+        self.limits = limits
+        self.lanes = ClientAdmissionLanes(loop, limits, bytesRead: bytesRead)
+        self.writer = ResponseWriter(seed: seed)
+        self.endpoint = endpoint
+        self.reachability = reachability
+        self.onOperation = onOperation
+        self.onControl = onControl
+    }
+
+    /// The bound port, or nil before the server listens.
+    public var port: UInt16? { self.listener?.port }
+
+    public func listen(port: UInt16) throws(LoopError) {
+        self.listener = try self.loop.listen(port: port) { [unowned self] in self.accept($0) }
+        let interval = self.limits.timeouts.sweepInterval
+        self.loop.timer(afterNanoseconds: interval, everyNanoseconds: interval) {
+            [unowned self] in self.closeStalledClients()
+        }
+    }
+
+    private func accept(_ connection: TCPConnection) {
+        guard self.connections.count < self.limits.connectionsMax || self.evictIdleClient() else {
+            return connection.abort()
+        }
+        let client = ClientConnection(connection, now: self.loop.now)
+        self.connections.append(client)
+        connection.onRead = { [unowned self, unowned client] bytes in
+            guard !client.isLast else { return }
+            client.pace.recordActivity(now: self.loop.now)
+            client.parser.append(bytes)
+            self.readRequests(of: client)
+        }
+        connection.onDrain = { [unowned self, unowned client] in
+            client.pace.recordActivity(now: self.loop.now)
+            self.readRequests(of: client)
+        }
+        connection.onEnd = { [unowned self, unowned client] in
+            if !client.isBusy { self.readRequests(of: client) }
+            if client.isBusy { client.connection.keepHalfOpen() }
+        }
+        // This closure keeps `client` alive until the connection closes.
+        connection.onClose = { [unowned self] _ in
+            self.connections.removeAll { $0 === client }
+        }
+    }
+
+    /// Closes the connection that has been idle longest; returns false if none has been idle long
+    /// enough.
+    private func evictIdleClient() -> Bool {
+        let now = self.loop.now
+        let evictable = self.connections.indices.filter {
+            self.connections[$0].isEvictable(now: now, self.limits.timeouts)
+        }
+        let quietest = evictable.min {
+            self.connections[$0].pace.seenAt < self.connections[$1].pace.seenAt
+        }
+        guard let quietest else { return false }
+        self.connections.remove(at: quietest).connection.abort()
+        return true
+    }
+
+    /// Closes connections whose requests stay incomplete or whose responses stay unread.
+    private func closeStalledClients() {
+        let now = self.loop.now
+        for client in self.connections where client.hasReadTimedOut(now: now, self.limits.timeouts) {
+            client.connection.abort()
+        }
+        TCPConnection.abortSlowReaders(
+            self.connections.map(\.connection),
+            beyond: self.limits.unreadBytesMax,
+            timeout: self.limits.unreadTimeout
+        )
+    }
+
+    /// Starts buffered requests until one has to wait for its response or none is complete.
+    private func readRequests(of client: ClientConnection) {
+        client.isAdvancing = true
+        defer { client.isAdvancing = false }
+        do throws(HTTPError) {
+            while client.canStartRequest(self.limits) {
+                guard let request = try client.parser.next() else {
+                    client.pace.recordPartialRequest(bytes: client.parser.pendingBytes, now: self.loop.now)
+                    if client.parser.takeContinue() {
+                        client.connection.append { ResponseWriter.appendContinue(to: &$0) }
+                    }
+                    return client.connection.awaitRequest()
+                }
+                client.pace.requestCompleted()
+                client.isBusy = true
+                // RFC 9112 §9.6: requests pipelined after `Connection: close` must not be executed.
+                client.isLast = !request.keepsAlive
+                self.route(request, of: client)
+            }
+            if !client.isLast, client.parser.pendingBytes > self.limits.pipelinedBytesMax {
+                client.connection.pauseReading()
+            }
+        } catch {
+            client.isLast = true
+            self.updateDateHeader()
+            client.writeResponse(status: error.status) { self.writer.append(error, to: &$0) }
+        }
+    }
+
+    private func route(_ request: HTTPRequest, of client: ClientConnection) {
+        let id = RequestID(self.pending.insert(client))
+        let bytes = client.parser.bytes
+        self.spans?.beginClientRequest(request, bytes, as: id)
+        client.request = PendingRequest(
+            keepsAlive: request.keepsAlive,
+            isHead: request.method == .head,
+            encoding: request.acceptEncoding.isEmpty
+                ? nil : ContentEncoding.preferred(bytes, request.acceptEncoding),
+            arrivedAt: client.pace.seenAt
+        )
+        if self.rejectsBrowsers, request.mayBeFromBrowser(bytes) {
+            let text = "requests from web pages are not allowed\n"
+            return self.respond(to: id, status: 403, contentType: .text, body: Array(text.utf8))
+        }
+        let isLambda =
+            request.path.count > 1
+            && LambdaRESTRouter.isLambda(String(decoding: bytes[request.path], as: UTF8.self))
+        let isOperation = request.method == .post && request.path.count == 1
+        guard isOperation || isLambda else { return self.serveHealthOrControl(request, bytes: bytes, id: id) }
+        if !request.query.isEmpty, !isLambda, !self.parseRequestedFault(bytes[request.query], id: id) { return }
+        guard request.body.count <= self.limits.smallBodyBytesMax, request.contentEncoding.isEmpty
+        else { return self.scheduleLargeRequest(request, isLambda: isLambda, id: id, client: client) }
+        self.decodeAndSchedule(request, isLambda: isLambda, id: id, client: client)
+    }
+
+    private func decodeAndSchedule(
+        _ request: HTTPRequest,
+        isLambda: Bool,
+        id: RequestID,
+        client: ClientConnection
+    ) {
+        guard let (operation, _) = self.decode(request, isLambda: isLambda, id: id, client: client) else {
+            return
+        }
+        let lane = self.lanes.lane(of: operation)
+        if lane.tryEnter() {
+            self.submitToCore(operation, id: id, lane: lane)
+            return lane.leave()
+        }
+        lane.enqueue { [unowned self, unowned lane] isLate in
+            if self.confirmOrThrottle(id, isLate: isLate) { self.submitToCore(operation, id: id, lane: lane) }
+        }
+    }
+
+    /// Records a request's `atoll-fault` parameter; returns false if it has rejected the request.
+    private func parseRequestedFault(_ query: ArraySlice<UInt8>, id: RequestID) -> Bool {
+        let parameters = PercentCoding.parameters(in: query)
+        func value(_ name: String) -> String? { parameters.first { $0.name == name }?.value }
+        guard let name = value(RequestEffect.parameter) else { return true }
+        var problem =
+            "a node applies only stale-read and stale-index; send other effects to the gateway"
+        if let effect = RequestEffect(rawValue: name), effect == .staleRead || effect == .staleIndex
+        {
+            do throws(KeyPattern.SyntaxError) {
+                var filter = RequestFilter(table: value("table"))
+                if let key = value("key") { filter.key = try KeyPattern(key) }
+                self.staleReads[id] = (effect, filter)
+                return true
+            } catch {
+                problem = error.message
+            }
+        }
+        self.respond(to: id, with: .failure(.validation("\(RequestEffect.parameter): \(problem)")))
+        return false
+    }
+
+    /// Returns the stale read that a pending request asks for.
+    func staleRead(_ id: RequestID) -> (RequestEffect, RequestFilter)? {
+        self.staleReads.isEmpty ? nil : self.staleReads[id]
+    }
+
+    func confirmStaleRead(_ id: RequestID) {
+        self.pending[id.number]?.request.confirmed = self.staleReads[id]?.0
+    }
+
+    private func submitToCore(_ operation: Operation, id: RequestID, lane: AdmissionLane) {
+        self.lanes.markInFlight(id, in: lane)
+        self.onOperation(operation, id)
+    }
+
+    /// Decodes and submits a large or compressed request once its lane has room.
+    ///
+    /// Decoding is expensive in itself, so the request stays in the parser's buffer until then.
+    private func scheduleLargeRequest(
+        _ request: HTTPRequest,
+        isLambda: Bool,
+        id: RequestID,
+        client: ClientConnection
+    ) {
+        let job: AdmissionLane.Job = { [unowned self] isLate in
+            guard self.confirmOrThrottle(id, isLate: isLate),
+                let (operation, bytes) = self.decode(request, isLambda: isLambda, id: id, client: client)
+            else { return }
+            self.lanes.largeInFlight.add(id, weight: bytes)
+            self.submitToCore(operation, id: id, lane: self.lanes.lane(of: operation))
+        }
+        guard self.lanes.large.tryEnter() else { return self.lanes.large.enqueue(job) }
+        job(false)
+        self.lanes.large.leave()
+    }
+
+    /// Returns whether a queued request should still execute.
+    ///
+    /// A request that timed out or lost its client fails with a throttling error instead.
+    private func confirmOrThrottle(_ id: RequestID, isLate: Bool) -> Bool {
+        guard let client = self.pending[id.number] else { return false }
+        guard isLate || !client.connection.isOpen else { return true }
+        let text = "Too many requests are queued on this node; this one was not executed"
+        self.respond(to: id, with: .failure(ServiceError(.throttling, text)))
+        return false
+    }
+
+    /// Decodes a request into its operation and body length, or rejects it and returns nil.
+    private func decode(
+        _ request: HTTPRequest,
+        isLambda: Bool,
+        id: RequestID,
+        client: ClientConnection
+    ) -> (operation: Operation, bytes: Int)? {
+        let bytes = client.bytes
+        do throws(ServiceError) {
+            // Almost every request is decoded in place, without a copy.
+            let (source, target, body) =
+                isLambda
+                ? try LambdaRESTRouter.translate(request, bytes)
+                : request.contentEncoding.isEmpty
+                    ? (bytes, request.operation, request.body)
+                    : try Self.decompressed(request, bytes)
+            let operation = try OperationDecoder.decode(
+                OperationDecoder.operation(target: source[target], isControl: request.isControl),
+                body: body,
+                in: source,
+                at: self.endpoint,
+                arns: &client.arns
+            )
+            if operation.isForwardedVerbatim {
+                client.rawRequest = ForwardableRequest(
+                    target: target,
+                    body: body,
+                    reportsVersions: request.requestsVersions,
+                    in: source
+                )
+            }
+            if !isLambda { client.subject = RequestLedger.Subject(operation) }
+            return (request.requestsVersions ? operation.reportingVersions() : operation, body.count)
+        } catch {
+            if !isLambda { self.requests.count(nil, .failure(error), latency: 0) }
+            self.respond(to: id, with: .failure(error))
+            return nil
+        }
+    }
+
+    /// Returns a buffer with the request's target followed by its decompressed body.
+    ///
+    /// An unknown coding, a damaged body and an oversized one are internal errors, as in DynamoDB
+    /// (see ScyllaDB's test_compressed_request.py). The message adds the cause.
+    private static func decompressed(
+        _ request: HTTPRequest,
+        _ bytes: [UInt8]
+    ) throws(ServiceError) -> (bytes: [UInt8], target: Range<Int>, body: Range<Int>) {
+        var joined = Array(bytes[request.operation])
+        let (start, limit) = (joined.count, HTTPLimits().bodyBytesMax)
+        do throws(CompressionError) {
+            joined += try Inflater.decodeRequestBody(
+                bytes[request.body],
+                coding: bytes[request.contentEncoding]
+            )
+            guard joined.count - start <= limit else { throw .tooLarge }
+        } catch {
+            let cause =
+                switch error {
+                case .malformed: "is damaged, or does not match its Content-Encoding"
+                case .unknownCoding: "has a Content-Encoding other than gzip, deflate or identity"
+                case .tooLarge:
+                    "exceeds \(limit) bytes after decompression, or \(Inflater.membersMax) gzip "
+                        + "members; send smaller requests"
+                }
+            throw ServiceError(.internalServer, "The request body \(cause)")
+        }
+        return (joined, 0..<start, start..<joined.count)
+    }
+
+    private func serveHealthOrControl(_ request: HTTPRequest, bytes: [UInt8], id: RequestID) {
+        let path = String(decoding: bytes[request.path], as: UTF8.self)
+        switch (request.method, path) {
+        case (.get, "/"), (.head, "/"):
+            let reachability = self.reachability()
+            let text =
+                switch reachability {
+                case .byAll: "healthy:"
+                case .byMost: "not heard by all of"
+                case .byFew: "isolated from"
+                }
+            self.respond(
+                to: id,
+                status: reachability == .byFew ? 503 : 200,
+                contentType: .text,
+                body: Array("\(text) dynamodb.\(self.endpoint.region).amazonaws.com ".utf8)
+            )
+        case (.get, ChannelFrame.path) where request.isControl: self.openChannel(id)
+        case (.get, _) where path.hasPrefix("/_atoll/"),
+            (.post, _) where path.hasPrefix("/_atoll/"):
+            self.onControl(
+                ControlRequest(
+                    isPost: request.method == .post,
+                    hasControlHeader: request.isControl,
+                    path: path,
+                    query: String(decoding: bytes[request.query], as: UTF8.self),
+                    body: Array(bytes[request.body]),
+                    id: id
+                )
+            )
+        default:
+            self.respond(
+                to: id,
+                status: 404,
+                contentType: .text,
+                body: Array("not found; DynamoDB requests are POST /\n".utf8)
+            )
+        }
+    }
+
+    // MARK: Channels
+
+    /// Turns a request's connection into a channel; see `ChannelFrame`.
+    private func openChannel(_ id: RequestID) {
+        guard let connection = self.pending[id.number]?.connection else { return }
+        self.pending[id.number]?.isChannel = true
+        self.respond(to: id, status: 200, contentType: .none, body: [])
+        let channel = GatewayChannel(connection)
+        connection.onEnd = nil
+        connection.onDrain = nil
+        connection.onRead = { [unowned self, unowned connection] bytes in
+            let now = self.loop.now
+            let isValid = channel.read(bytes) { request, client in
+                client.request = PendingRequest(arrivedAt: now)
+                let id = RequestID(self.pending.insert(client))
+                self.decodeAndSchedule(request, isLambda: false, id: id, client: client)
+            }
+            if !isValid { connection.abort() }
+        }
+    }
+
+    /// Adds a hint to the response of a request that came over a channel and is being forwarded.
+    public func setLeaderHint(_ id: RequestID, _ hint: @autoclosure () -> LeaderHint?) {
+        guard let client = self.pending[id.number], client.slot != nil else { return }
+        client.hint = hint()?.encoded ?? []
+    }
+
+    // MARK: Responses
+
+    /// Sets the time for the next response's `Date` header.
+    private func updateDateHeader() {
+        self.writer.setTime(WallTime(nanoseconds: readClock(CLOCK_REALTIME)))
+    }
+
+    /// Returns a pending request's bytes for forwarding to another node, or nil if it is no longer
+    /// pending.
+    func forwardableBytes(of id: RequestID) -> [UInt8]? { self.pending[id.number]?.rawRequest?.packed }
+
+    /// Fails all pending requests with 500, which means that their outcome is unknown.
+    func failAllPending() {
+        for number in self.pending.ids(where: { _ in true }) {
+            self.respond(to: RequestID(number), with: .failure(.internalServer))
+        }
+    }
+
+    public func respond(to id: RequestID, with response: OperationOutcome) {
+        let client = self.pending.remove(id.number)
+        let shown = client.map { response.restoring($0.arns) } ?? response
+        let encoded = NodeResponseEncoder.encode(shown, bytesMax: self.limits.responseBytesMax)
+        let status = Int(encoded.status)
+        self.finishRequest(id, status: status, body: encoded.body)
+        guard let client else { return }
+        let now = self.loop.now
+        if let subject = client.subject.take() {
+            let took = now - min(now, client.request.arrivedAt)
+            self.requests.count(subject, response, status: status, latency: took)
+        }
+        self.writeResponse(to: client, status: status, contentType: .amazonJSON, body: encoded.body, fields: encoded.fields, now: now)
+    }
+
+    public func respond(
+        to id: RequestID,
+        status: Int,
+        contentType type: ContentType,
+        body: [UInt8],
+        fields: [UInt8] = []
+    ) {
+        self.finishRequest(id, status: status, body: body)
+        guard let client = self.pending.remove(id.number) else { return }
+        client.subject = nil
+        self.writeResponse(to: client, status: status, contentType: type, body: body, fields: fields, now: self.loop.now)
+    }
+
+    /// Returns and resets the counts of request outcomes.
+    func takeRequestCounts() -> RequestLedger {
+        defer { self.requests = RequestLedger() }
+        return self.requests
+    }
+
+    private func finishRequest(_ id: RequestID, status: Int, body: [UInt8]) {
+        self.lanes.markCompleted(id)
+        if !self.staleReads.isEmpty { self.staleReads[id] = nil }
+        self.spans?.endClientRequest(id, status: status, body: body)
+    }
+
+    private func writeResponse(
+        to client: ClientConnection,
+        status: Int,
+        contentType type: ContentType,
+        body: [UInt8],
+        fields: [UInt8],
+        now: UInt64
+    ) {
+        client.rawRequest = nil
+        guard client.connection.isOpen else { return }
+        let waiting = client.request
+        var head = ResponseHead(status: status, contentType: type, keepsAlive: waiting.keepsAlive)
+        head.isHead = waiting.isHead
+        var body = body
+        var fields = fields
+        if let effect = waiting.confirmed, status == 200 {
+            fields += "\r\n\(RequestEffect.header): \(effect.rawValue)".utf8
+        }
+        if let encoding = waiting.encoding, type == .amazonJSON,
+            body.count >= ContentEncoding.bytesMin,
+            let compressed = Deflater.compress(body, as: encoding)
+        {
+            body = compressed
+            fields += "\r\nContent-Encoding: \(encoding.name)".utf8
+        }
+        self.updateDateHeader()
+        client.writeResponse(status: status) {
+            self.writer.append(head, body: body, fields: fields, to: &$0)
+        }
+        guard client.slot == nil else { return }
+        client.pace.recordActivity(now: now)
+        guard !client.isAdvancing else { return }
+        // With nothing pipelined, this only lets the parser release the completed request's bytes.
+        guard client.parser.pendingBytes > 0 else { return self.readRequests(of: client) }
+        // Responses are written at the end of a turn, so a pipelined request must start in the next
+        // one.
+        self.loop.timer(afterNanoseconds: 0) { [unowned self] in self.readRequests(of: client) }
+    }
+}
+
+extension OperationOutcome {
+    /// Returns the response with tables named as the client's request named them.
+    fileprivate func restoring(_ arns: TableARNs) -> OperationOutcome {
+        guard !arns.isEmpty else { return self }
+        switch self {
+        case .success(let response, let note): return .success(arns.restored(in: response), note)
+        case .relayed(let status, let fields, let body):
+            return .relayed(status: status, fields: fields, body: arns.restored(inBody: body))
+        case .failure, .notLeader: return self
+        }
+    }
+}

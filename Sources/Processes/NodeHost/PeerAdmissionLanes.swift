@@ -1,0 +1,53 @@
+import DynamoAPI
+public import EventLoop
+public import NodeCore
+public import Primitives
+
+/// Admits peers' reads within a time slice per turn, and no faster than their responses are sent.
+///
+/// A read request is a few bytes, but its response may be a megabyte on the stream that also
+/// carries heartbeats. Only reads are queued, because a delayed read stays correct even if other
+/// messages overtake it.
+public final class PeerAdmissionLanes {
+    /// The unsent bytes on a peer's stream above which its reads wait.
+    public static let backlogBytesMax = 4 << 20
+
+    /// The lanes for single-item reads, by node index.
+    private var items: [AdmissionLane] = []
+    private var pages: [AdmissionLane] = []
+    private let makeLane: (Int) -> AdmissionLane
+
+    /// `backlog` returns the bytes that wait to be sent to a node.
+    public init(
+        _ loop: EventLoop,
+        nodes: Int,
+        bytesRead: @escaping () -> UInt64,
+        backlog: @escaping (NodeID) -> Int
+    ) {
+        var limits = AdmissionLane.Limits()
+        limits.timeout = NodeLimits.forwardTimeout
+        self.makeLane = { [limits] (index: Int) in
+            AdmissionLane(loop, limits, bytesRead: bytesRead) {
+                backlog(NodeID(UInt16(index))) <= Self.backlogBytesMax
+            }
+        }
+        self.grow(to: nodes)
+    }
+
+    /// Makes lanes for the nodes that have joined.
+    func grow(to nodes: Int) {
+        self.items += (self.items.count..<nodes).map(self.makeLane)
+        self.pages += (self.pages.count..<nodes).map(self.makeLane)
+    }
+
+    /// Returns a read's lane, or nil for an event that is submitted at once, in stream order.
+    public func lane(of event: Event) -> AdmissionLane? {
+        switch event {
+        case .operation(.getItem, .peer(let node, _)): self.items[Int(node.index)]
+        case .operation(.query, .peer(let node, _)), .message(.work(_, _, .page), let node),
+            .message(.work(_, _, .read), let node):
+            self.pages[Int(node.index)]
+        default: nil
+        }
+    }
+}

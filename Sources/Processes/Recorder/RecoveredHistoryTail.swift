@@ -1,0 +1,77 @@
+import EventLoop
+import History
+
+/// The state recovered from a previous gateway's history: the last operation ID and the latest
+/// unnamed writes.
+///
+/// Only the end of a long file is read, because clients are waiting for the new gateway.
+struct RecoveredHistoryTail {
+    private(set) var lastID: UInt64 = 0
+    private(set) var unnamed = UnnamedWrites()
+    /// The unnamed writes whose completion has not been read.
+    private var open: [UInt64: KeyName] = [:]
+
+    /// The most bytes to read, which takes about a quarter of a second.
+    private static let bytesMax = 32 << 20
+
+    init(_ file: AppendFile, regions: [String]) throws(LoopError) {
+        guard !file.isEmpty else { return }
+        let size = file.size
+        let head = try file.read(0..<min(size, HistoryReader.lineBytesMax))
+        let headEnd = (head.firstIndex(of: UInt8(ascii: "\n")) ?? head.count - 1) + 1
+        let start = max(headEnd, size - Self.bytesMax)
+        var tail = try file.read(start..<max(start, size))[...]
+        // The tail usually starts in the middle of a line.
+        if start > headEnd { tail = tail.drop { $0 != UInt8(ascii: "\n") } }
+        var reader = HistoryReader()
+        var events: [HistoryEvent] = []
+        do throws(HistoryError) {
+            try reader.feed(Array(head[..<headEnd])) { (_, _) throws(HistoryError) in }
+            try reader.feed(Array(tail)) { (event, _) throws(HistoryError) in events.append(event) }
+        } catch {
+            throw Self.cannotContinue(file, reason: error.description)
+        }
+        guard reader.header.host == .gateway, reader.header.regions == regions else {
+            throw Self.cannotContinue(file, reason: "it belongs to another cluster")
+        }
+        for event in events { self.replay(event, reader.names) }
+        self.open = [:]
+    }
+
+    private static func cannotContinue(_ file: AppendFile, reason: String) -> LoopError {
+        LoopError(code: 0, description: "the history \(file.path) cannot be continued: \(reason)")
+    }
+
+    private mutating func replay(_ event: HistoryEvent, _ names: HistoryNames) {
+        switch event {
+        case .invoke(let invocation):
+            self.lastID = max(self.lastID, invocation.id)
+            let name = Array(UnnamedWrites.name(invocation.id).utf8)
+            guard let write = invocation.write, names.bytes(of: write) == name else { return }
+            self.open[invocation.id] = invocation.key
+        case .ok(let completion):
+            self.lastID = max(self.lastID, completion.id)
+            guard let key = self.open.removeValue(forKey: completion.id),
+                let timestamp = completion.timestamp
+            else { return }
+            self.unnamed.insert(
+                timestamp,
+                table: String(decoding: names.tableBytes(of: key), as: UTF8.self),
+                key: String(decoding: names.bytes(of: key), as: UTF8.self),
+                completion.id
+            )
+        case .fail(let rejection):
+            self.lastID = max(self.lastID, rejection.id)
+            self.open[rejection.id] = nil
+        case .info(let inconclusive):
+            self.lastID = max(self.lastID, inconclusive.id)
+            self.open[inconclusive.id] = nil
+        case .pageRequest(let request): self.lastID = max(self.lastID, request.id)
+        case .row(let row): self.lastID = max(self.lastID, row.id)
+        case .page(let end): self.lastID = max(self.lastID, end.id)
+        case .responseDropped, .abandoned, .table, .disassociate, .apply, .delivery, .final, .settled, .fault,
+            .heal, .note:
+            return
+        }
+    }
+}

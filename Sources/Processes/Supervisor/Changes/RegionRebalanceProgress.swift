@@ -1,0 +1,71 @@
+import ControlAPI
+import Placement
+import Topology
+
+/// Tracks a region's actual and expected replica moves since a change began.
+struct RegionRebalanceProgress {
+    let region: String
+    private let first: RingReport
+    private(set) var last: RingReport
+    /// The hash ring before the change.
+    private let ring: HashRing
+    private(set) var expected: RingChange
+    /// Bytes received, by process ID, because each process counts from its own start.
+    private var received: [Int32: UInt64] = [:]
+
+    /// Starts tracking; `report` must include the groups, and the membership must predate the
+    /// change.
+    init(_ region: String, _ report: RingReport, _ membership: ClusterMembership) {
+        self.region = region
+        self.first = report
+        self.last = report
+        self.ring = HashRing(membership.ringMembers(of: region, in: [.member, .leaving]))
+        self.expected = RingChange(
+            report.groups,
+            from: self.ring,
+            to: self.ring,
+            replicationFactor: membership.replicationFactor
+        )
+    }
+
+    /// Computes the expected moves for the nodes that remain in this membership.
+    mutating func setTarget(_ membership: ClusterMembership) {
+        let members = membership.ringMembers(of: self.region, in: [.joining, .member])
+        guard !members.isEmpty else { return }
+        self.expected = RingChange(
+            self.first.groups,
+            from: self.ring,
+            to: HashRing(members),
+            replicationFactor: membership.replicationFactor
+        )
+    }
+
+    mutating func update(with report: RingReport) {
+        guard report.hasResponse else { return }
+        self.last = report
+        self.received.merge(Self.bytesReceived(in: report)) { $1 }
+    }
+
+    private static func bytesReceived(in report: RingReport) -> [Int32: UInt64] {
+        Dictionary(report.responses.values.map { ($0.pid, $0.bytesReceived) }) { $1 }
+    }
+
+    var moved: Int { max(0, self.last.movesDone - self.first.movesDone) }
+
+    /// The bytes copied to new replicas; this is a lower bound if a process was killed.
+    var bytes: UInt64 {
+        let before = Self.bytesReceived(in: self.first)
+        return self.received.reduce(0) { $0 + $1.value - min($1.value, before[$1.key] ?? 0) }
+    }
+
+    func replicasBefore(of node: Int) -> Int? { self.first.member(node)?.replicas }
+
+    var moves: ChangeStatus.Moves {
+        ChangeStatus.Moves {
+            ($0.region, $0.replicas) = (self.region, self.expected.replicas)
+            ($0.byRing, $0.ideal) = (self.expected.moves, self.expected.ideal)
+            ($0.moved, $0.left, $0.bytes) = (self.moved, self.last.movesLeft, self.bytes)
+            $0.undone = max(0, self.last.movesUndone - self.first.movesUndone)
+        }
+    }
+}

@@ -1,0 +1,98 @@
+import CommandKit
+import ImportExportFormats
+import JSON
+import PITRArchive
+import Primitives
+
+/// Reports an archive's restore window and, given a retention period, makes and expires base
+/// copies.
+enum ArchiveMaintenanceJob {
+    /// The wait for the archive to catch up, kept short because a client is waiting and the region
+    /// may be down.
+    private static let timeout: Nanoseconds = .seconds(2)
+    /// The age after which a copy without a manifest counts as left by a dead job.
+    private static let copyingMax: Nanoseconds = .seconds(300)
+
+    static func run(_ context: JobContext) throws(JobFailure) -> JSONValue {
+        let archive = try LiveArchive(context.spec, context)
+        let (folder, now) = (archive.folder, context.wall)
+        try JobFailure.catchingFiles(folder.create)
+        func isUpToDate(_ timeline: RestoreTimeline) -> Bool {
+            timeline.window.map { $0.upperBound >= now } == true
+        }
+        var (timeline, blocker) = try archive.advance(to: now, timeout: Self.timeout, until: isUpToDate)
+        var first = WallTime(nanoseconds: 0)
+        if let keptFor = context.spec["keptFor"]?.uint64 {
+            let bytesMax = context.spec["bytesMax"]?.int ?? .max
+            let retention = ArchiveRetention(keptFor: keptFor, bytesMax: bytesMax)
+            first.nanoseconds = now.nanoseconds - min(now.nanoseconds, keptFor)
+            // Logs that do not advance may have a gap, or be missing.
+            let isBroken = !isUpToDate(timeline) || Files.exists(folder.corruptionMarker)
+            let wantsCopy =
+                isBroken || timeline.needsSnapshot(retention, now: now) || folder.bytes > bytesMax
+            // Without a quorum the copy would time out, and delay restores until then.
+            if wantsCopy, blocker != .noQuorum {
+                do throws(JobFailure) {
+                    let schema = try TargetTable(context.spec).itemRules(context).schema
+                    try archive.commitCopy(try archive.makeBaseCopy(schema).snapshot)
+                    try? Files.remove(folder.corruptionMarker)
+                    blocker = nil
+                } catch {
+                    blocker = blocker ?? .failure(error.message)
+                }
+            }
+            timeline = try self.trim(folder, retention, now: now)
+        }
+        let window = timeline.window
+        return [
+            "earliest": window.map {
+                .integer(max($0.lowerBound, min(first, $0.upperBound)).nanoseconds)
+            } ?? .null,
+            "latest": window.map { .integer($0.upperBound.nanoseconds) } ?? .null,
+            "bytes": .integer(folder.bytes),
+            "copies": .integer(timeline.snapshots.count),
+            "limitedBy": .string(self.windowLimitReason(of: timeline, folder)),
+            "trouble": blocker.map { .string($0.text) } ?? .null,
+        ]
+    }
+
+    /// Returns the path of the file that marks a copy whose predecessor was dropped for lack of
+    /// space.
+    private static func sizeLimitMarker(in folder: BackupStoreFolder, for copy: TableBaseSnapshot) -> String {
+        folder.path(ofCopy: copy.id) + "/crowded"
+    }
+
+    private static func windowLimitReason(of timeline: RestoreTimeline, _ folder: BackupStoreFolder) -> String {
+        guard let oldest = timeline.snapshots.first, let window = timeline.window else { return "gap" }
+        if window.lowerBound > oldest.earliestRestoreTime { return "gap" }
+        return Files.exists(self.sizeLimitMarker(in: folder, for: oldest)) ? "bytes" : "time"
+    }
+
+    /// Drops expired copies, and then the oldest ones while over the size limit, but always keeps
+    /// one.
+    private static func trim(
+        _ folder: BackupStoreFolder,
+        _ retention: ArchiveRetention,
+        now: WallTime
+    ) throws(JobFailure) -> RestoreTimeline {
+        var timeline = try folder.timeline()
+        var dropped = timeline.snapshots.prefix(timeline.expiredSnapshotCount(retention, now: now)).map(\.id)
+        dropped += folder.copyIDs.filter { id in
+            id < now.nanoseconds - Self.copyingMax && Files.isMissing(folder.manifest(ofCopy: id))
+        }
+        while true {
+            try JobFailure.catchingFiles { () throws(FileError) in
+                for id in dropped { try folder.remove(copy: id) }
+            }
+            timeline = try folder.timeline()
+            try JobFailure.catchingFiles { () throws(FileError) in
+                for file in timeline.obsoleteFiles { try Files.remove(folder.path(of: file)) }
+            }
+            guard timeline.snapshots.count > 1, folder.bytes > retention.bytesMax else {
+                return timeline
+            }
+            dropped = [timeline.snapshots[0].id]
+            try? Files.write([], to: self.sizeLimitMarker(in: folder, for: timeline.snapshots[1]))
+        }
+    }
+}

@@ -1,0 +1,155 @@
+public import ClusterReports
+public import CommandKit
+public import ControlAPI
+public import Dashboard
+import EventLoop
+import HTTPClient
+
+/// Polls the DAX clusters every second for their counters and stale items.
+///
+/// It has its own loop, so a hung DAX node delays no other metric.
+@MainLoop public final class DaxCacheMonitor {
+    public struct Observation {
+        public var report: CacheReport
+        /// The staleness sample, or nil if no node listed its entries.
+        public var sample: StaleSample?
+    }
+
+    private static let sampleSize = 100
+    private static let examplesMax = 3
+
+    private let loop: EventLoop
+    private let http: HTTPClient
+    private let clusters: () async -> [CacheReport]
+    private let nodePorts: (_ region: String) -> [UInt16]
+    private let logEvent: (TimelineEvent.Kind, String) -> Void
+    private var counters = CacheCounterTracker()
+    private var detectors: [String: CacheEventDetector] = [:]
+    public private(set) var latest: [Observation] = []
+
+    /// `nodePorts` returns the ports of a region's reachable database nodes.
+    init(
+        on loop: EventLoop,
+        clusters: @escaping () async -> [CacheReport],
+        nodePorts: @escaping (String) -> [UInt16],
+        logEvent: @escaping (TimelineEvent.Kind, String) -> Void
+    ) {
+        self.loop = loop
+        self.http = HTTPClient(loop, keepsConnections: true)
+        self.clusters = clusters
+        self.nodePorts = nodePorts
+        self.logEvent = logEvent
+    }
+
+    /// Polls until the cluster stops.
+    public func run(until isOver: @escaping @MainLoop () -> Bool) {
+        MainLoop.start {
+            while !isOver() {
+                self.latest = await self.poll()
+                if !isOver() { self.logChanges() }
+                // Without a cache, it shares the wake-up of the usage poll.
+                await self.loop.sleep(
+                    milliseconds: self.latest.isEmpty
+                        ? UsageCollector.millisecondsToNextRound : ChangePollInterval.interval
+                )
+            }
+        }
+    }
+
+    private func logChanges() {
+        let before = self.detectors
+        self.detectors = [:]
+        for observation in self.latest {
+            var detector = before[observation.report.id] ?? CacheEventDetector()
+            for (kind, text) in detector.detectEvents(in: observation.report, sample: observation.sample, now: self.loop.now) {
+                self.logEvent(kind, text)
+            }
+            self.detectors[observation.report.id] = detector
+        }
+    }
+
+    // MARK: Polling
+
+    /// Polls all nodes now, so that the counters include every request served before the call.
+    @discardableResult
+    public func pollCounters() async -> [CacheReport] {
+        let reports = await self.clusters()
+        self.counters.record(reports, now: self.loop.now)
+        return reports
+    }
+
+    func takeSavings() -> (savings: [CacheCounterTracker.Saving], ended: [String]) {
+        self.counters.takeSavings()
+    }
+
+    public func poll(in region: String? = nil) async -> [Observation] {
+        var observations: [Observation] = []
+        for report in await self.pollCounters() where region == nil || report.region == region {
+            observations.append(Observation(report: report, sample: await self.sampleStaleness(of: report)))
+        }
+        return observations
+    }
+
+    private func sampleStaleness(of report: CacheReport) async -> StaleSample? {
+        let busiest = self.counters.busiestNode(of: report)
+        guard let port = report.nodes.first(where: { $0.name == busiest })?.port,
+            let entries = await self.entries(at: port, limit: Self.sampleSize)
+        else { return nil }
+        let stored = await self.storedItems(for: entries, in: report.region)
+        let differ = zip(entries, stored).contains { entry, stored in
+            stored.flatMap { StaleSample.differs(entry, $0) } == true
+        }
+        // List twice as many, because other entries have been used in the meantime.
+        let again = differ ? await self.entries(at: port, limit: 2 * Self.sampleSize) : []
+        return again.map { StaleSample(entries, stored: stored, again: $0) }
+    }
+
+    private func entries(at port: UInt16, limit: Int) async -> [DaxNodeAPI.Entry]? {
+        let request = DaxNodeAPI.EntriesRequest { $0.limit = limit }
+        return await self.http.call(
+            DaxNodeAPI.entries,
+            request,
+            port: port,
+            timeoutMilliseconds: 1_000
+        )?.entries
+    }
+
+    /// Fetches the entries' current items from their partition leaders; older binaries lack this
+    /// route.
+    private func storedItems(for entries: [DaxNodeAPI.Entry], in region: String) async -> [NodeAPI.Peek
+        .Item?]
+    {
+        guard !entries.isEmpty else { return [] }
+        var body = NodeAPI.PeekRequest()
+        body.items = entries.map { entry in
+            .init { ($0.table, $0.key, $0.stamp) = (entry.table, entry.key, entry.stamp) }
+        }
+        let results = await self.http.sendAll(
+            self.nodePorts(region).map {
+                NodeAPI.peek.request(body, port: $0, timeoutMilliseconds: 1_000)
+            }
+        )
+        let responses = results.compactMap { NodeAPI.peek.response($0)?.items }
+            .filter { $0.count == entries.count }
+        return entries.indices.map { index in responses.compactMap { $0[index] }.first }
+    }
+
+    // MARK: Timeline
+
+    /// Returns the latest observations for a timeline of these regions.
+    public func timelineMetrics(for regions: [String]) -> [TimelineSample.Cache] {
+        self.latest.compactMap { observation in
+            let report = observation.report
+            guard let region = regions.firstIndex(of: report.region) else { return nil }
+            var cache = TimelineSample.Cache(report.name, region: region)
+            cache.nodes = report.nodes.map { TimelineSample.Cache.Node($0.name, state: $0.role) }
+            let recent = self.counters.recentCounts(of: report)
+            (cache.hits, cache.misses) = (recent?.hits, recent?.misses)
+            guard let sample = observation.sample, !sample.isInconclusive else { return cache }
+            (cache.compared, cache.stale) = (UInt64(sample.compared), UInt64(sample.stale.count))
+            cache.left = sample.longestLeft.map { $0 / 1_000 }
+            cache.examples = sample.stale.prefix(Self.examplesMax).map(\.timelineJSON)
+            return cache
+        }
+    }
+}

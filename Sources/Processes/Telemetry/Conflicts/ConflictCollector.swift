@@ -1,0 +1,228 @@
+public import CommandKit
+public import ControlAPI
+public import JSON
+
+/// Merges the conflict ledgers of all regions.
+///
+/// It reads them incrementally and saves the conflict numbers, so that each conflict keeps one ID.
+@MainLoop public final class ConflictCollector {
+    private let nodes: ConflictLedgerSource
+    private let clocks: ClockSkewStore
+    private let path: String
+    private var index: ConflictIndex?
+    private let refreshLock = AsyncMutex()
+    /// The index's memory use after the last refresh.
+    public private(set) var bytes = 0
+    /// The number of the newest conflict after the last refresh.
+    public private(set) var highestNumber = 0
+
+    public init(_ nodes: ConflictLedgerSource, _ clocks: ClockSkewStore, path: String) {
+        self.nodes = nodes
+        self.clocks = clocks
+        self.path = path
+    }
+
+    /// Returns the latest conflicts of all tables, one table or one item in reachable regions.
+    public func latest(max limit: Int, table: String? = nil, key: JSONValue? = nil) async
+        -> SupervisorAPI.Conflicts
+    {
+        var reading = await self.refresh()
+        let (entries, total) = reading.index.latest(max: limit, key: key) {
+            reading.ledgers[$0] != nil && (table == nil || reading.index.tables[$0] == table)
+        }
+        let reports = await self.fetchReports(of: entries, &reading)
+        return SupervisorAPI.Conflicts {
+            ($0.conflicts, $0.total) = (reports, total)
+            ($0.forgotten, $0.silent) = (reading.hasForgotten, reading.silent.sorted())
+        }
+    }
+
+    /// Returns the conflict with an ID such as `c12`.
+    public func conflict(withID id: String) async throws(APIError) -> SupervisorAPI.Conflict {
+        let number = id.hasPrefix("c") ? Int(id.dropFirst()) : nil
+        var reading = await self.refresh()
+        let entry = reading.index.entry(number ?? 0) { reading.ledgers[$0] != nil }
+        guard let entry else {
+            throw APIError(404, "no conflict \(id) is known", hint: "atoll conflicts lists them.")
+        }
+        if let report = await self.fetchReports(of: [entry], &reading).first { return report }
+        throw APIError(
+            409,
+            "\(id) is recorded only in \(entry.regions.joined(separator: ", ")), where its "
+                + "partition is unavailable",
+            hint: "Try again when \"atoll status\" shows a leader there."
+        )
+    }
+
+    // MARK: Reading
+
+    /// The index after a refresh, and the leaders that can supply details.
+    private struct Snapshot {
+        var index: ConflictIndex
+        var ledgers: [ConflictIndex.Ledger: NodeReplicationReport.Leader] = [:]
+        /// The regions with a ledger that could not be read to its end.
+        var silent: Set<String> = []
+        var hasForgotten = false
+
+        mutating func markUnreadable(_ ledger: ConflictIndex.Ledger) {
+            self.ledgers[ledger] = nil
+            self.silent.insert(ledger.region)
+        }
+    }
+
+    /// The most attempts to read the ledgers, because leaders may change during a read.
+    private static let attemptsMax = 3
+
+    private func refresh() async -> Snapshot {
+        await self.refreshLock.lock()
+        defer { self.refreshLock.unlock() }
+        // Move the index out, or every refresh would copy it.
+        var index = self.index.take() ?? ConflictIndex(text: self.saved)
+        var unread: Set<ConflictIndex.Ledger> = []
+        var summary = await self.nodes.poll()
+        for attempt in 1...Self.attemptsMax {
+            unread = await self.read(summary.ledgers, into: &index)
+            if unread.isEmpty || attempt == Self.attemptsMax { break }
+            summary = await self.nodes.poll()
+        }
+        var isNew = index.assignNumbers(keeping: summary.isKept)
+        let silent = Set(summary.regionsWithUnreadableLedgers + unread.map(\.region))
+        if silent.isEmpty { isNew = index.pruneSavedNumbers() || isNew }
+        if isNew { try? Files.write(Array(index.text.utf8), to: self.path) }
+        self.index = index
+        self.bytes = index.bytes
+        self.highestNumber = index.highestNumber
+        return Snapshot(
+            index: index,
+            ledgers: summary.ledgers,
+            silent: silent,
+            hasForgotten: summary.hasForgottenConflicts
+        )
+    }
+
+    /// Reads every ledger to its end, and returns those for which that failed.
+    private func read(
+        _ ledgers: [ConflictIndex.Ledger: NodeReplicationReport.Leader],
+        into index: inout ConflictIndex
+    ) async -> Set<ConflictIndex.Ledger> {
+        var unread: Set<ConflictIndex.Ledger> = []
+        for (ledger, lead) in ledgers {
+            var after = max(index.readPosition(of: ledger), lead.conflictsDiscarded)
+            while after < lead.conflicts {
+                guard let page = await self.nodes.page(lead.node, ledger.partition, after) else {
+                    unread.insert(ledger)
+                    break
+                }
+                index.append(page, of: ledger)
+                after = max(after + 1, index.readPosition(of: ledger))
+            }
+        }
+        return unread
+    }
+
+    private var saved: String {
+        String(decoding: (try? Files.read(self.path)) ?? [], as: UTF8.self)
+    }
+
+    /// Fetches each conflict's details from a reachable ledger.
+    ///
+    /// If a ledger stops responding, its conflicts are fetched from the other ledgers that have
+    /// them.
+    private func fetchReports(
+        of entries: [ConflictIndex.Entry],
+        _ reading: inout Snapshot
+    ) async -> [SupervisorAPI.Conflict] {
+        var reports: [Int: SupervisorAPI.Conflict] = [:]
+        var fetched: Set<Int> = []
+        while true {
+            var wanted: [ConflictIndex.Ledger: [UInt64: ConflictIndex.Entry]] = [:]
+            for entry in entries where !fetched.contains(entry.number) {
+                let position = entry.positions.first { reading.ledgers[$0.key] != nil }
+                if let position { wanted[position.key, default: [:]][position.value] = entry }
+            }
+            guard !wanted.isEmpty else { return entries.compactMap { reports[$0.number] } }
+            for (ledger, entries) in wanted {
+                guard let lead = reading.ledgers[ledger] else { continue }
+                let (found, isWhole) = await self.fetchReports(of: entries, in: ledger, lead)
+                reports.merge(found) { $1 }
+                fetched.formUnion(isWhole ? entries.values.map(\.number) : Array(found.keys))
+                if !isWhole { reading.markUnreadable(ledger) }
+            }
+        }
+    }
+
+    /// Fetches reports from one ledger, keyed by conflict number, and returns whether the read
+    /// completed.
+    private func fetchReports(
+        of entries: [UInt64: ConflictIndex.Entry],
+        in ledger: ConflictIndex.Ledger,
+        _ lead: NodeReplicationReport.Leader
+    ) async -> ([Int: SupervisorAPI.Conflict], isWhole: Bool) {
+        var reports: [Int: SupervisorAPI.Conflict] = [:]
+        var numbers = Set(entries.keys)
+        while let first = numbers.min() {
+            guard let page = await self.nodes.page(lead.node, ledger.partition, first - 1) else {
+                return (reports, isWhole: false)
+            }
+            for record in page {
+                guard let entry = entries[record.number] else { continue }
+                reports[entry.number] = ConflictReportBuilder.report(entry, record, self.clocks.log)
+            }
+            let last = max(first, page.last?.number ?? first)
+            numbers = numbers.filter { $0 > last }
+        }
+        return (reports, isWhole: true)
+    }
+}
+
+extension ClusterReplicationSummary {
+    /// The ledgers that can be read now, with their partitions' leaders.
+    var ledgers: [ConflictIndex.Ledger: NodeReplicationReport.Leader] {
+        var ledgers: [ConflictIndex.Ledger: NodeReplicationReport.Leader] = [:]
+        for account in self.regionStates {
+            for (id, partition) in account.partitions {
+                guard let lead = partition.lead, lead.conflicts > 0 else { continue }
+                ledgers[ConflictIndex.Ledger(region: account.name, partition: id)] = lead
+            }
+        }
+        return ledgers
+    }
+
+    /// Entries of all ledgers that can be read now.
+    public var conflictsCounted: UInt64 { self.ledgers.values.reduce(0) { $0 + $1.conflicts } }
+
+    /// The regions with a ledger that cannot be read, because no node responds or a partition has
+    /// no leader.
+    public var regionsWithUnreadableLedgers: [String] {
+        self.regionStates.filter { account in
+            !account.isPresent
+                || account.tables.values.contains { table in
+                    (table.serving + table.retired).map(\.id).contains { id in
+                        // Nodes report no partitions for MRSC or single-region tables.
+                        guard let known = account.partitions[id] else {
+                            return table.regions.count > 1 && table.voters.isEmpty
+                        }
+                        return known.lead == nil
+                    }
+                }
+        }.map(\.name)
+    }
+
+    /// Whether a ledger was full and dropped its oldest entries.
+    var hasForgottenConflicts: Bool {
+        self.ledgers.values.contains { $0.conflictsDiscarded > 0 }
+    }
+
+    /// A predicate for whether a ledger still has an entry; it returns true if that is unknown.
+    var isKept: (ConflictIndex.Ledger, UInt64) -> Bool {
+        let leads = self.ledgers
+        var existing: [String: Set<UInt64>] = [:]
+        for account in self.regionStates where account.isPresent {
+            existing[account.name] = Set(account.tables.keys.flatMap(account.sourcePartitions).map(\.id))
+        }
+        return { ledger, number in
+            guard existing[ledger.region]?.contains(ledger.partition) ?? true else { return false }
+            return leads[ledger].map { number > $0.conflictsDiscarded } ?? true
+        }
+    }
+}

@@ -1,0 +1,191 @@
+public import ClusterReports
+import CommandKit
+public import ControlAPI
+public import Topology
+
+/// Combines every node's latest change counters into replication backlogs, even after nodes fail.
+///
+/// While a region's leaders respond, they count its backlog exactly. For a silent region, its last
+/// reported counts minus those that the other regions have applied give a lower bound. Changes that
+/// were never reported stay unknown.
+public struct ClusterReplicationSummary: Sendable {
+    /// The region of each node, or nil for a removed node.
+    private var regions: [String?]
+    private var reports: [NodeReplicationReport?]
+    /// Whether each node responded to the latest poll.
+    private var present: [Bool]
+    private var polledAt: UInt64 = 0
+    public private(set) var regionStates: [RegionReplicationState] = []
+
+    public init(regions: [String?]) {
+        self.regions = regions
+        self.reports = regions.map { _ in nil }
+        self.present = regions.map { _ in false }
+        self.rebuildRegionStates()
+    }
+
+    /// Updates the node list after a membership change; all nodes keep their indexes.
+    public mutating func updateNodes(regions: [String?]) {
+        let added = regions.dropFirst(self.regions.count)
+        self.reports += added.map { _ in nil }
+        self.present += added.map { _ in false }
+        self.regions = regions
+        self.rebuildRegionStates()
+    }
+
+    /// Records one poll of all nodes, with nil for those that did not respond.
+    ///
+    /// A poll that a later one has overtaken is ignored.
+    public mutating func record(_ responses: [NodeAPI.Changes?], polledAt askedAt: UInt64, receivedAt heardAt: UInt64) {
+        guard askedAt >= self.polledAt else { return }
+        self.polledAt = askedAt
+        for (node, response) in responses.enumerated() {
+            self.present[node] = response != nil
+            guard let response else { continue }
+            var nodeReport = NodeReplicationReport(response, of: node, heardAt: heardAt)
+            // A node that lost its disk has forgotten the tables, so keep its previous catalog.
+            if let former = self.reports[node], former.report.catalogVersion > response.catalogVersion
+            {
+                nodeReport.report.catalogVersion = former.report.catalogVersion
+                nodeReport.tables = former.tables
+                nodeReport.report.triggers = NodeAPI.TriggerProgress {
+                    $0.triggers = former.report.triggers?.triggers ?? []
+                    $0.readers = response.triggers?.readers ?? []
+                }
+                nodeReport.report.successions = former.report.successions
+            }
+            self.reports[node] = nodeReport
+        }
+        self.rebuildRegionStates()
+    }
+
+    private mutating func rebuildRegionStates() {
+        var accounts: [RegionReplicationState] = []
+        for case (let node, let region?) in self.regions.enumerated() {
+            let index = accounts.firstIndex { $0.name == region } ?? accounts.count
+            if index == accounts.count { accounts.append(RegionReplicationState(name: region)) }
+            guard let nodeReport = self.reports[node] else { continue }
+            accounts[index].merge(nodeReport, isPresent: self.present[node])
+        }
+        self.regionStates = accounts
+    }
+
+    public func state(of region: String) -> RegionReplicationState? {
+        self.regionStates.first { $0.name == region }
+    }
+
+    public func isResponding(_ region: String) -> Bool { self.state(of: region)?.isPresent ?? false }
+
+    /// Returns the tables that a region last reported.
+    public func tableNames(in region: String) -> [String] {
+        self.state(of: region)?.tables.keys.sorted() ?? []
+    }
+
+    /// The MRSC tables, once for each region that has a replica, in no particular order.
+    public var strongTables: [RegionTableInventory.MRSCTable] {
+        self.regionStates.flatMap { $0.tables }.filter { !$1.voters.isEmpty }.map {
+            RegionTableInventory.MRSCTable(name: $0, regions: $1.voters)
+        }
+    }
+
+    /// The state of the MRSC tables, according to the responding nodes.
+    public var strongTableStates: [StrongTable] {
+        let nodeReports = self.regions.indices.compactMap { node -> StrongTable.NodeReport? in
+            guard let region = self.regions[node], let nodeReport = self.currentReport(of: node)
+            else { return nil }
+            let (version, tables) = (nodeReport.report.catalogVersion, nodeReport.report.strongTables ?? [])
+            return .init(region: region, catalogVersion: version, tables: tables)
+        }
+        return StrongTable.all(from: nodeReports)
+    }
+
+    /// Returns a node's report from the latest poll, or nil if it did not respond.
+    public func currentReport(of node: Int) -> NodeReplicationReport? {
+        self.present[node] ? self.reports[node] : nil
+    }
+
+    /// The state of the triggers; progress on unresponsive nodes is unknown.
+    public var triggers: ClusterTriggerSummary {
+        var summary = ClusterTriggerSummary()
+        for account in self.regionStates { summary.add(definitions: account.triggers, of: account.name) }
+        for node in self.regions.indices {
+            summary.add(readers: self.currentReport(of: node)?.report.triggers?.readers ?? [])
+        }
+        return summary
+    }
+
+    // MARK: Queries
+
+    /// The backlog of each global table from each of its regions to each other one.
+    public func backlogs(now: UInt64) -> [LagReport.Route: Backlog] {
+        var backlogs: [LagReport.Route: Backlog] = [:]
+        for source in self.regionStates {
+            for destination in self.regionStates where destination.name != source.name {
+                let link = RegionPairBacklog(source: source, destination: destination)
+                for name in link.linkedTables {
+                    let route = LagReport.Route(
+                        table: name,
+                        source: source.name,
+                        destination: destination.name
+                    )
+                    backlogs[route] = link.backlog(of: name, now)
+                }
+            }
+        }
+        return backlogs
+    }
+
+    /// Returns, by region, the data that exists nowhere else and cannot be replicated now.
+    public func stranded(now: UInt64) -> [StrandedChanges] {
+        self.regionStates.compactMap { source in
+            var nearest: [UInt64: Backlog] = [:]
+            var unheard: Set<String> = []
+            for destination in self.regionStates where destination.name != source.name {
+                let link = RegionPairBacklog(source: source, destination: destination)
+                for name in link.linkedTables {
+                    if source.tables[name] == nil { unheard.insert(name) }
+                    for sender in source.sourcePartitions(of: name)
+                    where source.partitions[sender.id]?.lead == nil {
+                        let backlog = link.backlog(of: sender, in: name, now)
+                        nearest[sender.id] = Self.smallerBacklog(nearest[sender.id] ?? backlog, backlog)
+                    }
+                }
+            }
+            // A retired partition whose changes have all been replicated strands nothing.
+            let stranded =
+                nearest.values.filter { $0 != .none }
+                + unheard.map { _ in Backlog.unknown(heardAt: source.heardAt) }
+            let ownTables = source.isPresent ? [] : self.singleRegionTables(of: source)
+            guard !stranded.isEmpty || !ownTables.isEmpty else { return nil }
+            return StrandedChanges(
+                region: source.name,
+                isPresent: source.isPresent,
+                hasGlobalTables: !stranded.isEmpty,
+                backlog: stranded.isEmpty ? .silent(since: source.heardAt) : .sum(stranded),
+                ownTables: ownTables
+            )
+        }
+    }
+
+    /// Returns the tables known to exist only in this region.
+    ///
+    /// This includes tables that all other regions have left, because later writes exist only here.
+    private func singleRegionTables(of source: RegionReplicationState) -> [String] {
+        let others = self.regionStates.filter { $0.name != source.name }
+        return source.tables.filter { name, table in
+            table.regions.keys.allSatisfy { $0 == source.name }
+                || others.allSatisfy {
+                    $0.tables[name] == nil
+                        && !RegionPairBacklog(source: source, destination: $0).areLinked(in: name)
+                }
+        }.keys.sorted()
+    }
+
+    /// Returns the smaller of two backlogs, preferring a known one to an unknown one.
+    private static func smallerBacklog(_ one: Backlog, _ other: Backlog) -> Backlog {
+        guard let left = one.changes.lowerBound, let right = other.changes.lowerBound else {
+            return one.changes.lowerBound == nil ? other : one
+        }
+        return left <= right ? one : other
+    }
+}

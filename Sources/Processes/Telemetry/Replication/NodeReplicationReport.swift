@@ -1,0 +1,86 @@
+public import ClusterReports
+public import ControlAPI
+
+/// One node's report of its tables and their replication progress.
+public struct NodeReplicationReport: Sendable {
+    public struct Partition: Sendable {
+        public var id: UInt64
+        public var span: KeySpan
+        /// Whether child partitions have replaced it; it may still have changes to send.
+        var isRetired = false
+        /// Whether its region knows that all other regions have all of its changes.
+        var isFullyReplicated = false
+    }
+
+    /// A table as the node's region knows it.
+    public struct Table: Sendable {
+        /// The serving partitions in key order; each region partitions a table independently.
+        public var serving: [Partition] = []
+        var retired: [Partition] = []
+        /// The table's replica regions, including this one; empty for a single-region table.
+        ///
+        /// The value is true while a region is still backfilling.
+        public var regions: [String: Bool] = [:]
+        /// The regions that share an MRSC table's logs, including the witness.
+        public var voters: [String] = []
+        /// Whether this MRSC replica was denied for too long to recover.
+        public var isLost = false
+
+        /// Returns the serving partitions that overlap a key range.
+        public func serving(_ span: KeySpan) -> ArraySlice<Partition> {
+            var (low, high) = (0, self.serving.count)
+            while low < high {
+                let middle = (low + high) / 2
+                if self.serving[middle].span.to <= span.from {
+                    low = middle + 1
+                } else {
+                    high = middle
+                }
+            }
+            return self.serving[low...].prefix { $0.span.from < span.to }
+        }
+    }
+
+    /// A partition in another region from which changes have arrived.
+    struct Origin: Hashable, Sendable {
+        var region: String
+        var partition: UInt64
+    }
+
+    public struct Leader: Sendable {
+        /// The node's position in the topology.
+        public var node: Int
+        var report: NodeAPI.Changes.Lead
+
+        /// The number of conflicts that the partition has decided.
+        public var conflicts: UInt64 { self.report.conflicts }
+        /// The number of its oldest conflicts that it has discarded.
+        var conflictsDiscarded: UInt64 { self.conflicts - self.report.conflictsKept }
+
+        func link(to region: String) -> NodeAPI.Changes.Way? {
+            self.report.ways.first { $0.destination == region }
+        }
+    }
+
+    let node: Int
+    public var heardAt: UInt64
+    /// The node's response, without its tables.
+    public var report: NodeAPI.Changes
+    public var tables: [String: Table] = [:]
+
+    init(_ report: NodeAPI.Changes, of node: Int, heardAt: UInt64) {
+        (self.node, self.heardAt, self.report) = (node, heardAt, report)
+        self.report.tables = []
+        for entry in report.tables {
+            var table = Table(voters: entry.voters ?? [], isLost: entry.lost == true)
+            table.serving = zip(entry.partitions, KeySpan.all.split(at: entry.cuts))
+                .map { Partition(id: $0, span: $1) }
+            table.retired = entry.retired.map {
+                let span = KeySpan(from: $0.from, to: $0.to)
+                return Partition(id: $0.id, span: span, isRetired: true, isFullyReplicated: !$0.owes)
+            }
+            for region in entry.regions { table.regions[region.region] = region.joining }
+            self.tables[entry.name] = table
+        }
+    }
+}

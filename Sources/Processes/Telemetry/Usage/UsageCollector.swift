@@ -1,0 +1,242 @@
+import ClusterProcesses
+public import CommandKit
+import ControlAPI
+import EventLoop
+import HTTPClient
+
+/// Collects the nodes' usage counts, and passes each round to its observers.
+///
+/// A node numbers its pages and keeps each until it is acknowledged, so a failed request loses
+/// nothing and no page counts twice. Only a process exit loses the counts since the last round.
+@MainLoop
+public final class UsageCollector {
+    /// The last page received from one node process.
+    private struct Cursor {
+        /// When the supervisor started the process.
+        var startedAt: UInt64
+        /// The boot ID that the process reports.
+        var boot: UInt64
+        var through: UInt64 = 0
+        var hasEnded = false
+    }
+
+    private struct Listing {
+        var catalogVersion: UInt64
+        var resources: [CapacityResource]
+        var positions: [UsageSubject: Int]
+        /// The earliest time of the next background refresh; longer lists are refreshed less often.
+        var nextRefreshAt: UInt64
+    }
+
+    /// How long before the end of a second its round starts, so that the counts fall into the right
+    /// period.
+    public nonisolated static let lead: UInt64 = 150_000_000
+    private static let second: UInt64 = 1_000_000_000
+    /// The request timeout, in milliseconds.
+    private static let timeout: UInt64 = 1_500
+
+    public private(set) var log: UsageLog
+    public private(set) var totals = UsageTotals()
+    /// The nodes that did not respond in the last round.
+    public private(set) var silent: [String] = []
+    /// The regions in which some node responded in the last round.
+    public private(set) var respondingRegions: Set<String> = []
+
+    private let loop: EventLoop
+    private let http: HTTPClient
+    private let nodes: () -> [NodeProcess]
+    private let gatewayPort: UInt16
+    private var gatewayErrors = GatewayErrors()
+    private var cursors: [Int: Cursor] = [:]
+    private var listings: [String: Listing] = [:]
+    private var hooks: [@MainLoop (UsageRound) -> Void] = []
+    private var roundAt: UInt64
+    private var nodeResponses = ResponseCache(NodeAPI.usage)
+    private var gatewayResponses = ResponseCache(GatewayAPI.usage)
+
+    /// The time until the next periodic round.
+    static var millisecondsToNextRound: UInt64 {
+        (self.second - (TimeText.now + self.lead) % self.second) / 1_000_000 + 2
+    }
+
+    /// `nodes` returns all nodes by ID, including removed ones.
+    init(
+        _ http: HTTPClient,
+        on loop: EventLoop,
+        gatewayPort: UInt16,
+        nodes: @escaping () -> [NodeProcess]
+    ) {
+        self.gatewayPort = gatewayPort
+        self.loop = loop
+        self.http = http
+        self.nodes = nodes
+        self.log = UsageLog(since: TimeText.now)
+        self.roundAt = loop.now
+    }
+
+    /// Calls `hook` for every later round.
+    public func observe(_ hook: @escaping @MainLoop (UsageRound) -> Void) {
+        self.hooks.append(hook)
+    }
+
+    /// Returns a region's tables and global indexes, or nil if no node there has listed them yet.
+    public func resources(in region: String) -> [CapacityResource]? {
+        self.listings[region]?.resources
+    }
+
+    public func resource(_ subject: UsageSubject) -> CapacityResource? {
+        let listing = self.listings[subject.region]
+        return listing?.positions[subject].flatMap { listing?.resources[$0] }
+    }
+
+    /// Polls all nodes now, so that the counts include every request served before the call.
+    ///
+    /// Hot keys are expensive to send and store. Without `withKeys` they accumulate until their
+    /// ten-second period ends.
+    public func collect(withKeys: Bool = true) async {
+        await self.runRound(withKeys: withKeys, isAwaited: true)
+    }
+
+    /// Polls every second until the cluster stops.
+    ///
+    /// An idle cluster is polled just as often, because a longer round would average out a burst's
+    /// peak.
+    public func run(until isOver: @escaping @MainLoop () -> Bool) {
+        MainLoop.start {
+            var keyedPeriod: UInt64 = 0
+            while !isOver() {
+                await self.loop.sleep(milliseconds: Self.millisecondsToNextRound)
+                let period = (TimeText.now + Self.lead) / UsageLog.sliceLength
+                await self.runRound(withKeys: period != keyedPeriod, isAwaited: false)
+                keyedPeriod = period
+            }
+        }
+    }
+
+    private func runRound(withKeys: Bool, isAwaited: Bool) async {
+        let nodes = self.nodes()
+        let polled = nodes.filter(\.shouldRespond).map { (node: $0, startedAt: $0.startedAt) }
+        let at = TimeText.now
+        let results = await self.http.sendAll(
+            polled.map { self.usageRequest(for: $0.node, withKeys: withKeys) }
+                + [
+                    GatewayAPI.usage.request(
+                        port: self.gatewayPort,
+                        timeoutMilliseconds: Self.timeout
+                    )
+                ]
+        )
+        var responses: [Int: NodeAPI.Usage] = [:]
+        for (query, result) in zip(polled, results)
+        where query.node.startedAt == query.startedAt {
+            let node = query.node
+            responses[node.index] = self.nodeResponses.response(result, port: node.port)
+        }
+        let changed = await self.refreshListings(nodes, responses, isAwaited: isAwaited)
+
+        // No suspension from here on, so that overlapping rounds are each delivered atomically.
+        var round = UsageRound(at: at, span: self.loop.now - self.roundAt)
+        self.roundAt = self.loop.now
+        let regions = Set(nodes.filter { !$0.isGone }.map(\.region))
+        let removed = self.listings.keys.filter { !regions.contains($0) }
+        for region in removed { self.listings[region] = nil }
+        round.changed = changed.union(removed)
+        for node in nodes { self.merge(responses[node.index], of: node, into: &round) }
+        if let result = results.last,
+            let errors = self.gatewayResponses.response(result, port: self.gatewayPort)
+        {
+            self.gatewayErrors.addIncrements(from: errors, to: &round)
+        }
+        (self.silent, self.respondingRegions) = (round.silent, round.respondingRegions)
+        self.log.add(round)
+        self.totals.add(round) { self.resource($0) != nil }
+        for hook in self.hooks { hook(round) }
+    }
+
+    private func usageRequest(for node: NodeProcess, withKeys: Bool) -> HTTPClient.Request {
+        let cursor = self.cursors[node.index]
+        let request = NodeAPI.UsageRequest {
+            ($0.keys, $0.boot, $0.through) = (withKeys, cursor?.boot, cursor?.through)
+        }
+        return NodeAPI.usage.request(request, port: node.port, timeoutMilliseconds: Self.timeout)
+    }
+
+    private func merge(_ response: NodeAPI.Usage?, of node: NodeProcess, into round: inout UsageRound)
+    {
+        var cursor = self.cursors[node.index]
+        var hasLost = false
+        defer {
+            if hasLost { round.lost.append(node.name) }
+            if hasLost || round.silent.last == node.name { round.incomplete.insert(node.region) }
+            self.cursors[node.index] = cursor
+        }
+        guard let response else {
+            if cursor?.hasEnded == false, node.pid == nil || node.startedAt != cursor?.startedAt {
+                cursor?.hasEnded = true
+                // A removed node was polled just before it stopped, so it lost nothing.
+                hasLost = !node.isGone
+            }
+            // A node that does not listen yet has served no request.
+            let hasServed = node.pid != nil && (cursor?.hasEnded == false || node.condition == .ready)
+            if hasServed || node.isOutOfReach {
+                round.silent.append(node.name)
+            }
+            return
+        }
+        let boot = response.boot
+        // Ignore a late response from a process whose successor has already reported.
+        guard boot >= cursor?.boot ?? 0 else { return }
+        if cursor?.boot != boot {
+            hasLost = cursor?.hasEnded == false
+            cursor = Cursor(startedAt: node.startedAt, boot: boot)
+        }
+        round.respondingRegions.insert(node.region)
+        round.add(backfills: response.backfills, of: node.region)
+        for page in response.pages where page.number > cursor?.through ?? 0 {
+            cursor?.through = page.number
+            round.add(page: page, of: node.region)
+            if page.hasGap { hasLost = true }
+        }
+    }
+
+    /// Fetches the table list of each region whose catalog has changed, from the node with the
+    /// newest one.
+    private func refreshListings(
+        _ nodes: [NodeProcess],
+        _ responses: [Int: NodeAPI.Usage],
+        isAwaited: Bool
+    )
+        async -> Set<String>
+    {
+        var latest: [String: (node: NodeProcess, version: UInt64)] = [:]
+        for node in nodes {
+            guard let version = responses[node.index]?.catalogVersion,
+                version > latest[node.region]?.version ?? 0
+            else { continue }
+            latest[node.region] = (node, version)
+        }
+        let polled = latest.values.filter { node, version in
+            guard let listing = self.listings[node.region] else { return true }
+            return version != listing.catalogVersion
+                && (isAwaited || listing.nextRefreshAt < self.loop.now)
+        }.map { $0.node }
+        let results = await self.http.sendAll(
+            polled.map {
+                NodeAPI.resources.request(port: $0.port, timeoutMilliseconds: Self.timeout)
+            }
+        )
+        var changed: Set<String> = []
+        for (node, result) in zip(polled, results) {
+            guard let list = NodeAPI.resources.response(result) else { continue }
+            let resources = list.resources.map { CapacityResource($0, in: node.region) }
+            self.listings[node.region] = Listing(
+                catalogVersion: list.catalogVersion,
+                resources: resources,
+                positions: Dictionary(zip(resources.map(\.subject), 0...)) { first, _ in first },
+                nextRefreshAt: self.loop.now + UInt64(resources.count) * 2_000_000
+            )
+            changed.insert(node.region)
+        }
+        return changed
+    }
+}

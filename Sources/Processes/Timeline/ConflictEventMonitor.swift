@@ -1,0 +1,104 @@
+import CommandKit
+import ControlAPI
+import Dashboard
+import EventLoop
+import JSON
+import Telemetry
+
+/// Turns new write conflicts between regions into timeline events.
+@MainLoop final class ConflictEventMonitor {
+    private let archive: ConflictCollector
+    /// The timeline's region names.
+    var regions: [String]
+    private let loop: EventLoop
+    /// The total number of ledger entries at the last read.
+    private var counted: UInt64?
+    /// The number of the newest reported conflict.
+    private var lastReported = 0
+    /// New events that no sample has counted yet, each with its wall-clock time in nanoseconds.
+    private var pending: [(event: TimelineEvent, decidedAt: UInt64)] = []
+    private var isReading = false
+    private var nextReadAt: UInt64 = 0
+
+    /// The most events per read; further conflicts are only counted.
+    private static let eventsPerReadMax = 5
+    /// Limits reading to about a twentieth of the time, because it loads the nodes too.
+    private static let share: UInt64 = 20
+
+    init(_ archive: ConflictCollector, _ timeline: ClusterTimeline, on loop: EventLoop) {
+        self.archive = archive
+        self.regions = timeline.regions.map(\.name)
+        self.loop = loop
+    }
+
+    /// Returns the new events together with the total that includes them.
+    ///
+    /// Each event comes with its age in microseconds. The total is nil before the first reading.
+    func takeEvents() -> (events: [(event: TimelineEvent, ago: UInt64)], total: UInt64?) {
+        let now = TimeText.now
+        let events = self.pending.map { ($0.event, (now - min(now, $0.decidedAt)) / 1_000) }
+        self.pending = []
+        return (events, self.counted.map { _ in UInt64(self.lastReported) })
+    }
+
+    /// Starts reading the ledgers if the nodes' count of their entries has changed.
+    func readIfChanged(count counted: UInt64) {
+        let begun = self.loop.now
+        guard counted != self.counted, !self.isReading, begun >= self.nextReadAt else { return }
+        self.isReading = true
+        MainLoop.start {
+            let conflicts = await self.archive.latest(max: Self.eventsPerReadMax).conflicts
+            let highest = self.archive.highestNumber
+            self.queueEvents(conflicts, upTo: highest)
+            // If the ledgers became unreadable meanwhile, the next poll tries again.
+            if self.lastReported >= highest || counted == 0 { self.counted = counted }
+            self.nextReadAt = self.loop.now + Self.share * (self.loop.now - begun)
+            self.isReading = false
+        }
+    }
+
+    /// Queues events whose counts add up to the conflicts numbered since the last reading.
+    private func queueEvents(_ conflicts: [SupervisorAPI.Conflict], upTo highest: Int) {
+        guard highest > self.lastReported, let newest = conflicts.first else { return }
+        let number = { (conflict: SupervisorAPI.Conflict) in Int(conflict.id.dropFirst()) ?? 0 }
+        var new = conflicts.filter { number($0) > self.lastReported }.sorted { number($0) < number($1) }
+        // Conflicts from a ledger that was read late can all be older than the latest ones.
+        if new.isEmpty { new = [newest] }
+        for (index, conflict) in new.enumerated() {
+            var event = self.event(conflict)
+            if index == 0 { event.count += UInt64(max(0, highest - self.lastReported - new.count)) }
+            self.pending.append((event, conflict.decidedAtNs))
+        }
+        self.lastReported = highest
+    }
+
+    private func event(_ conflict: SupervisorAPI.Conflict) -> TimelineEvent {
+        let (winner, loser) = (conflict.winner.region, conflict.loser.region)
+        let (table, key) = (conflict.table, KeyText.key(conflict.key))
+        var event = TimelineEvent(
+            at: 0,
+            .conflict,
+            "conflict on \(table) \(key): the write in \(loser) lost to \(winner)"
+        )
+        let difference = conflict.differences.first
+        event.conflict = [
+            "id": .string(conflict.id), "table": .string(table), "key": .string(key),
+            "winner": self.regions.firstIndex(of: winner).map { .integer($0) } ?? .null,
+            "loser": self.regions.firstIndex(of: loser).map { .integer($0) } ?? .null,
+            "won": Self.text(conflict.winner, difference?.won),
+            "lost": Self.text(conflict.loser, difference?.lost),
+            "marginUs": .integer(conflict.marginNs / 1_000),
+            "relation": .string(conflict.relation),
+        ]
+        return event
+    }
+
+    /// Briefly describes one side's write.
+    private static func text(_ side: NodeAPI.Conflict.Write, _ value: JSONValue?) -> JSONValue {
+        switch side.kind {
+        case "put": value.map { $0 == .null ? "nothing" : .string(KeyText.value($0)) } ?? .null
+        case "delete": "a deletion"
+        default: "a large item"
+        }
+    }
+}

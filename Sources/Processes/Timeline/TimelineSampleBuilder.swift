@@ -1,0 +1,143 @@
+import ClusterReports
+import CommandKit
+import ControlAPI
+import Dashboard
+import JSON
+import Telemetry
+import Topology
+
+/// The gateway's status and the time at which it was received.
+struct TimedGatewayStatus {
+    var status: GatewayAPI.Status
+    /// The time of the response, on the loop's clock.
+    var receivedAt: UInt64
+}
+
+/// Builds timeline samples from the latest reports of all processes.
+struct TimelineSampleBuilder {
+    /// The state that the supervisor knows without polling.
+    struct LocalState {
+        /// The state of each node.
+        var states: [NodeState]
+        /// The outage of each region, if any.
+        var outages: [String?]
+        /// The link state of each region pair.
+        var links: [TimelineSample.LinkState]
+        /// The clock offsets, or nil on a single machine.
+        var clocks: TimelineSample.Clocks?
+    }
+
+    private let regions: [String]
+    /// The id and the region of each node.
+    private let ids: [Int]
+    private let nodeRegions: [Int]
+    private let regionPairs: [(from: Int, to: Int)]
+    private var reads: [Rate]
+    private var writes: [Rate]
+    private var errors: [Rate]
+    /// The rates of replicated changes, by node and then by source region.
+    private var arrivals: [[Rate]]
+
+    init(_ timeline: ClusterTimeline, ids: [Int]) {
+        self.ids = ids
+        self.regions = timeline.regions.map(\.name)
+        self.nodeRegions = timeline.nodes.map(\.region)
+        self.regionPairs = timeline.links
+        let none = [Rate](repeating: Rate(), count: timeline.regions.count)
+        (self.reads, self.writes, self.errors) = (none, none, none)
+        self.arrivals = timeline.nodes.map { _ in none }
+    }
+
+    /// Builds a sample; `gateway` is nil if it did not respond, and `now` is on the loop's clock.
+    mutating func makeSample(
+        at time: UInt64,
+        summary: ClusterReplicationSummary,
+        gateway: TimedGatewayStatus?,
+        localState: LocalState,
+        now: UInt64
+    ) -> TimelineSample {
+        var sample = TimelineSample(at: time)
+        let traffic = gateway?.status.regions ?? []
+        // Use each response's own time, so that one slow process does not distort the others'
+        // rates.
+        let receivedAt = gateway?.receivedAt ?? now
+        sample.regions = self.regions.indices.map { index in
+            let reported = traffic.first { $0.region == self.regions[index] }
+            var region = TimelineSample.Region()
+            region.reads = self.reads[index].update(reported?.reads, at: receivedAt)
+            region.writes = self.writes[index].update(reported?.writes, at: receivedAt)
+            region.errors = self.errors[index].update(reported?.errors, at: receivedAt)
+            region.waiting = reported.map { UInt64(clamping: $0.waiting) }
+            region.outage = localState.outages[index]
+            return region
+        }
+        let reports = self.ids.map { summary.currentReport(of: $0) }
+        sample.nodes = reports.indices.map { index in
+            var state = localState.states[index]
+            let report = reports[index]?.report
+            state.health = report.map { ($0.ready, $0.disk) }
+            return TimelineSample.Node(
+                state: state.text,
+                leads: report.map { UInt64(clamping: $0.leading) }
+            )
+        }
+        sample.links = self.linkMetrics(summary, reports, localState.links, now: now)
+        sample.clocks = localState.clocks
+        sample.setStrongTables(summary.strongTableStates.map { $0.metrics(self.regions) })
+        return sample
+    }
+
+    private mutating func linkMetrics(
+        _ summary: ClusterReplicationSummary,
+        _ reports: [NodeReplicationReport?],
+        _ links: [TimelineSample.LinkState],
+        now: UInt64
+    ) -> [TimelineSample.RegionLink] {
+        var backlogs: [String: Backlog] = [:]
+        for (route, backlog) in summary.backlogs(now: now) {
+            let pair = route.source + ">" + route.destination
+            backlogs[pair] = backlogs[pair].map { $0 + backlog } ?? backlog
+        }
+        var metrics = self.regionPairs.map { _ in TimelineSample.RegionLink() }
+        let voters = Set(summary.strongTables.map(\.regions))
+        for index in self.regionPairs.indices {
+            let (from, to) = self.regionPairs[index]
+            metrics[index].state = links[index]
+            if let backlog = backlogs[self.regions[from] + ">" + self.regions[to]] {
+                metrics[index].behind = Self.boundedValue(backlog.changes)
+                metrics[index].oldest = Self.boundedValue(backlog.age)
+            } else if summary.isResponding(self.regions[from]),
+                !voters.contains(where: {
+                    $0.contains(self.regions[from]) && $0.contains(self.regions[to])
+                })
+            {
+                // Regions that share no table have no backlog.
+                (metrics[index].behind, metrics[index].oldest) = (0, 0)
+                metrics[index].markUnshared()
+            }
+            for node in self.nodeRegions.indices where self.nodeRegions[node] == to {
+                let reported = reports[node]?.report.arrivals.first { $0.source == self.regions[from] }
+                // A node that has received nothing from a region has a count of zero.
+                let count = reports[node].map { _ in reported?.count ?? 0 }
+                let receivedAt = reports[node]?.heardAt ?? now
+                if let rate = self.arrivals[node][from].update(count, at: receivedAt) {
+                    metrics[index].arrived = (metrics[index].arrived ?? 0) + rate
+                }
+                if let longest = reported?.longestUs {
+                    metrics[index].lag = max(metrics[index].lag ?? 0, longest)
+                }
+            }
+        }
+        return metrics
+    }
+
+    /// A number, or `≥12` where only a bound is known.
+    private static func boundedValue(_ measured: BoundedMetric) -> JSONValue {
+        switch measured {
+        case .exact(let value): .integer(value)
+        case .atLeast(let value): .string("≥\(value)")
+        case .atMost(let value): .string("≤\(value)")
+        case .unknown: .null
+        }
+    }
+}

@@ -1,0 +1,257 @@
+public import History
+
+/// An acknowledged write that is not an ancestor of the final version.
+///
+/// This covers more than a conflict's loser. Ten increments in one region that lose to one remote
+/// write are ten lost writes, though only the last was in conflict. Ten puts count as one, because
+/// each replaced the previous one.
+public struct LostWrite: Equatable, Sendable {
+    public var key: KeyName
+    public var write: WriteName
+    /// The region that acknowledged it.
+    public var region: RegionRank
+    public var acknowledgedAt: HistoryTime
+    /// The version that overwrote this write or a descendant, or nil if it was lost with its disk.
+    public var winner: Winner?
+
+    public struct Winner: Equatable, Sendable {
+        public var write: ObservedValue
+        public var region: RegionRank
+        /// The time of the first overwrite.
+        public var time: HistoryTime?
+    }
+}
+
+/// The writes that are missing from the final state.
+public struct WriteLosses: Sendable {
+    /// In the order of their acknowledgement.
+    public var writes: [LostWrite] = []
+    /// The creation times of lost versions that match no recorded request.
+    ///
+    /// They may have been acknowledged to a client.
+    public var unattributed: [HistoryTime] = []
+}
+
+/// The permanent loss of everything that a region held.
+public struct RegionWipe: Equatable, Sendable {
+    public var region: RegionRank
+    /// Versions that the region applied until this time are gone from it.
+    public var time: HistoryTime
+
+    public init(region: RegionRank, time: HistoryTime) {
+        self.region = region
+        self.time = time
+    }
+}
+
+/// The ancestry tree of one key's versions.
+///
+/// A version's base is the version that its region held when it was written. A region that receives
+/// a newer version from another branch drops its own branch, back to the common ancestor.
+struct VersionLineage {
+    private struct Version {
+        var timestamp: HistoryTimestamp
+        var write: ObservedValue
+        var base: Int?
+        /// The number of ancestors.
+        var depth: Int
+        var winner: LostWrite.Winner?
+    }
+
+    private var versions: [Version] = []
+    private var byTimestamp: [HistoryTimestamp: Int] = [:]
+    /// The newest version that some region still holds; nil if none does.
+    private var survivor: Int?
+    /// The version that each region holds at the end, by rank; empty for an MRSC table.
+    private var held: [Int?] = []
+
+    /// Follows the decisions about one key, in the order in which they were seen.
+    init(_ records: some Sequence<AppliedRecord>, regions: Int, wipes: [RegionWipe]) {
+        var wipes = wipes
+        var held = [Int?](repeating: nil, count: regions)
+        // Other replicas of a region, and those that restart, repeat what it has decided.
+        var decided = [Set<Int>](repeating: [], count: regions)
+        for record in records {
+            let here = Int(record.region)
+            let isPast = { (wipe: RegionWipe) in
+                wipe.region == record.region && wipe.time < record.time ?? 0
+            }
+            if wipes.contains(where: isPast) {
+                wipes.removeAll(where: isPast)
+                (held[here], decided[here]) = (nil, [])
+            }
+            let version = self.versionIndex(for: record, base: held[here])
+            guard decided[here].insert(version).inserted else { continue }
+            guard let current = held[here] else {
+                held[here] = version
+                continue
+            }
+            if self.versions[current].timestamp < record.timestamp {
+                held[here] = version
+                self.markOverwritten(current, by: version, at: record.time)
+            } else {
+                self.markOverwritten(version, by: current, at: record.time)
+            }
+        }
+        for wipe in wipes { held[Int(wipe.region)] = nil }
+        self.held = held
+        self.survivor = held.compactMap { $0 }.max { [versions] in
+            versions[$0].timestamp < versions[$1].timestamp
+        }
+    }
+
+    /// The versions of a key in a strong table, each of which was built upon the one before it.
+    init(totallyOrdered records: some Sequence<AppliedRecord>) {
+        for record in records.sorted(by: { $0.timestamp < $1.timestamp })
+        where self.byTimestamp[record.timestamp] == nil {
+            let (depth, base) = (self.versions.count, self.versions.indices.last)
+            self.byTimestamp[record.timestamp] = depth
+            self.versions.append(
+                Version(timestamp: record.timestamp, write: record.write, base: base, depth: depth)
+            )
+        }
+        self.survivor = self.versions.indices.last
+    }
+
+    /// Returns the newest version that any of these regions holds at the end.
+    func newest(in regions: [RegionRank]) -> HistoryTimestamp? {
+        self.held.indices.filter { regions.contains(RegionRank($0)) }
+            .compactMap { self.held[$0].map { self.versions[$0].timestamp } }.max()
+    }
+
+    /// Returns the index of the record's version, adding the version if it is new.
+    private mutating func versionIndex(for record: AppliedRecord, base held: Int?) -> Int {
+        if let known = self.byTimestamp[record.timestamp] { return known }
+        // The region that wrote a version reports it first.
+        let base = record.timestamp.region == record.region ? held : nil
+        let depth = base.map { self.versions[$0].depth + 1 } ?? 0
+        self.byTimestamp[record.timestamp] = self.versions.count
+        self.versions.append(
+            Version(timestamp: record.timestamp, write: record.write, base: base, depth: depth)
+        )
+        return self.versions.count - 1
+    }
+
+    /// Records the winner on the loser and on its ancestors, back to the common ancestor.
+    private mutating func markOverwritten(_ loser: Int, by winner: Int, at time: HistoryTime?) {
+        let parting = self.commonAncestor(loser, winner)
+        let version = self.versions[winner]
+        let mark = LostWrite.Winner(write: version.write, region: version.timestamp.region, time: time)
+        var next: Int? = loser
+        while let current = next, current != parting, self.versions[current].winner == nil {
+            self.versions[current].winner = mark
+            next = self.versions[current].base
+        }
+    }
+
+    /// Returns the latest common ancestor, which may be one of the two versions.
+    private func commonAncestor(_ one: Int, _ other: Int) -> Int? {
+        var (one, other): (Int?, Int?) = (one, other)
+        while let left = one, let right = other, left != right {
+            let (a, b) = (self.versions[left].depth, self.versions[right].depth)
+            if a >= b { one = self.versions[left].base }
+            if b >= a { other = self.versions[right].base }
+        }
+        return one == nil || other == nil ? nil : one
+    }
+
+    /// Returns the versions that are not ancestors of the survivor, in creation order.
+    ///
+    /// The default survivor is the newest version that any region holds. Versions that a later
+    /// write on their own branch fully replaced are omitted. `replaces` returns whether a version
+    /// fully replaces its base.
+    func lostVersions(
+        survivor timestamp: HistoryTimestamp?,
+        replaces: (HistoryTimestamp) -> Bool
+    ) -> [(timestamp: HistoryTimestamp, winner: LostWrite.Winner?)] {
+        var isGone = [Bool](repeating: false, count: self.versions.count)
+        // A version always comes after its base.
+        for index in self.versions.indices.reversed() {
+            guard let base = self.versions[index].base else { continue }
+            isGone[base] = isGone[base] || isGone[index] || replaces(self.versions[index].timestamp)
+        }
+        var next = timestamp.flatMap { self.byTimestamp[$0] } ?? self.survivor
+        while let current = next {
+            isGone[current] = true
+            next = self.versions[current].base
+        }
+        return self.versions.indices.filter { !isGone[$0] }.map {
+            (self.versions[$0].timestamp, self.versions[$0].winner)
+        }
+    }
+}
+
+extension HistoryIndex {
+    /// Returns every acknowledged write whose effect is gone.
+    ///
+    /// Finds nothing in a history without apply records.
+    public func losses(after wipes: [RegionWipe] = []) -> WriteLosses {
+        var found = WriteLosses()
+        for key in 0..<self.keyCount {
+            let rows = self.applied[key]
+            guard let first = rows.first else { continue }
+            let records = rows.lazy.map(self.decision)
+            let lineage =
+                self.isStrong(key)
+                ? VersionLineage(totallyOrdered: records)
+                : VersionLineage(records, regions: self.names.regions.count, wipes: wipes)
+            let writes = AcknowledgedWrites(key, self).known
+            let makers = Dictionary(uniqueKeysWithValues: writes.map { ($0.timestamp, $0.row) })
+            let finals = self.finals[key].map { self.evidence.finals[Int($0)] }
+            let replaces = { (timestamp: HistoryTimestamp) in
+                let kind = makers[timestamp].map { self.operation($0).kind }
+                return kind == .put || kind == .delete
+            }
+            var lost = lineage.lostVersions(survivor: finals.compactMap(\.timestamp).max(), replaces: replaces)
+            // After a disassociation, a write is lost only if none of the tables keeps its effect.
+            for regions in self.groups(of: key)?.members ?? [] {
+                let held = finals.filter { regions.contains($0.region) }.compactMap(\.timestamp).max()
+                guard let newest = held ?? lineage.newest(in: regions) else { continue }
+                let gone = Set(lineage.lostVersions(survivor: newest, replaces: replaces).map(\.timestamp))
+                lost.removeAll { !gone.contains($0.timestamp) }
+            }
+            found.unattributed += self.unattributedTimes(of: lost.map(\.timestamp).filter { makers[$0] == nil }, key: key)
+            for version in lost {
+                guard let row = makers[version.timestamp] else { continue }
+                let operation = self.operation(row)
+                guard let write = operation.write, !operation.isUnacknowledged else { continue }
+                found.writes.append(
+                    LostWrite(
+                        key: self.decision(first).key,
+                        write: write,
+                        region: operation.region,
+                        acknowledgedAt: operation.returnedAt,
+                        winner: version.winner
+                    )
+                )
+            }
+        }
+        found.writes.sort { ($0.acknowledgedAt, $0.write) < ($1.acknowledgedAt, $1.write) }
+        return found
+    }
+
+    /// Returns the creation times of versions that match no acknowledged write.
+    ///
+    /// Excludes a table's initial items, and versions that TTL or a write with an unknown outcome
+    /// may have created.
+    private func unattributedTimes(of timestamps: [HistoryTimestamp], key: Int) -> [HistoryTime] {
+        guard !timestamps.isEmpty else { return [] }
+        var firstOpen: [RegionRank: HistoryTime] = [:]
+        for operation in self.operations[key].lazy.map(self.operation)
+        where operation.kind.isWrite && operation.outcome == .open {
+            let known = firstOpen[operation.region] ?? .max
+            firstOpen[operation.region] = min(known, operation.invokedAt)
+        }
+        let records = self.applied[key].map(self.decision)
+        var unseen = Set(timestamps)
+        if self.loaded.contains(KeyName(UInt32(key)), names: self.names) {
+            // Only replicas that were added later report the initial items.
+            unseen.formIntersection(records.filter { $0.region == $0.timestamp.region }.map(\.timestamp))
+        }
+        return records.compactMap { record in
+            guard unseen.remove(record.timestamp) != nil, !record.isDelete, let time = record.time
+            else { return nil }
+            return firstOpen[record.timestamp.region] ?? .max <= time ? nil : time
+        }
+    }
+}

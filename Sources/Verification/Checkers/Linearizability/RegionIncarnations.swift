@@ -1,0 +1,142 @@
+import History
+
+/// One key's operations between a region's joining a table and leaving it.
+///
+/// A region that leaves drops its items. On rejoining it receives the other regions' versions,
+/// which may be older than those it had. Each incarnation is therefore a separate register.
+struct RegionIncarnation {
+    /// The key's partition in this incarnation, or nil in the usual case of a single incarnation.
+    var partition: UInt64?
+    /// Rows of the operations that fell into it.
+    var rows: [UInt32]
+}
+
+/// Distinguishes a region's incarnations by the partition ids in its apply records.
+struct RegionIncarnations {
+    /// One region's part of a table.
+    private struct TableReplica: Hashable {
+        var region: RegionRank
+        var table: UInt32
+    }
+
+    /// The range of a partition's apply records in event order.
+    private struct Span {
+        var partition: UInt64
+        var first: UInt32
+        /// The position at which the log last grew, ignoring repeats from lagging replicas.
+        var last: UInt32
+        var sequence: UInt64
+
+        init(_ record: AppliedRecord) {
+            self.partition = record.partition
+            self.first = record.rank
+            self.last = record.rank
+            self.sequence = record.sequence
+        }
+
+        func isAfter(_ other: Span) -> Bool {
+            self.partition > other.partition && self.first > other.last
+        }
+    }
+
+    private let file: HistoryIndex
+    /// The spans of regions that left a table and rejoined, computed on first use.
+    private var spans: [TableReplica: [Span]]?
+
+    init(_ file: HistoryIndex) { self.file = file }
+
+    /// Groups a region's operations on a key by incarnation.
+    ///
+    /// A write belongs to the incarnation of its apply record, and any other operation to the span
+    /// that contains it. Operations between two incarnations, or after the last one that has the
+    /// key, cannot be attributed and are omitted.
+    mutating func split(key: Int, in region: RegionRank, rows: [UInt32]) -> [RegionIncarnation] {
+        let known = self.spans ?? self.computeSpans()
+        self.spans = known
+        let table = self.file.names.tableNumber(of: KeyName(UInt32(key)))
+        let all = known[TableReplica(region: region, table: table)] ?? []
+        let applied = self.file.evidence.applied
+        var spans: [Span] = []
+        for row in self.file.applied[key] where applied[Int(row)].region == region {
+            let partition = applied[Int(row)].partition
+            guard !spans.contains(where: { $0.partition == partition }) else { continue }
+            spans += all.filter { $0.partition == partition }
+        }
+        let isOver = spans.last.map { end in all.contains { $0.isAfter(end) } } ?? false
+        guard isOver || spans.count > 1 else { return [RegionIncarnation(partition: nil, rows: rows)] }
+        return self.assign(rows, key: key, region: region, to: spans, isOver: isOver)
+    }
+
+    private func assign(
+        _ rows: [UInt32],
+        key: Int,
+        region: RegionRank,
+        to spans: [Span],
+        isOver: Bool
+    ) -> [RegionIncarnation] {
+        let applied = self.file.evidence.applied
+        var homes: [WriteName: UInt64] = [:]
+        for row in self.file.applied[key] {
+            let record = applied[Int(row)]
+            guard record.region == region, record.timestamp.region == region,
+                let write = record.write.name, homes[write] == nil
+            else { continue }
+            homes[write] = record.partition
+        }
+        var incarnations = spans.map { RegionIncarnation(partition: $0.partition, rows: []) }
+        for row in rows {
+            let operation = self.file.operation(row)
+            let home = operation.write.flatMap { homes[$0] }
+            let incarnation = spans.indices.first { index in
+                if let home { return spans[index].partition == home }
+                let isOpen = index == spans.count - 1 && !isOver
+                return (index == 0 || spans[index].first <= operation.invoked)
+                    && (isOpen || operation.returned <= spans[index].last)
+            }
+            if let incarnation { incarnations[incarnation].rows.append(row) }
+        }
+        return incarnations.filter { !$0.rows.isEmpty }
+    }
+
+    private func computeSpans() -> [TableReplica: [Span]] {
+        let homes = self.rejoinedReplicas()
+        var spans: [TableReplica: [Span]] = [:]
+        guard !homes.isEmpty else { return spans }
+        for record in self.file.evidence.applied {
+            let home = self.replica(of: record)
+            guard homes.contains(home) else { continue }
+            let index = spans[home]?.firstIndex { $0.partition == record.partition }
+            guard let index else {
+                spans[home, default: []].append(Span(record))
+                continue
+            }
+            guard record.sequence > spans[home]![index].sequence else { continue }
+            spans[home]![index].sequence = record.sequence
+            spans[home]![index].last = record.rank
+        }
+        return spans
+    }
+
+    /// Returns the replicas in which some key has been in more than one partition.
+    private func rejoinedReplicas() -> Set<TableReplica> {
+        let applied = self.file.evidence.applied
+        var found: Set<TableReplica> = []
+        var partitions: [(region: RegionRank, partition: UInt64)] = []
+        for key in 0..<self.file.keyCount {
+            partitions.removeAll(keepingCapacity: true)
+            for row in self.file.applied[key] {
+                let record = applied[Int(row)]
+                let known = partitions.first { $0.region == record.region }
+                if known == nil { partitions.append((record.region, record.partition)) }
+                if let known, known.partition != record.partition {
+                    found.insert(self.replica(of: record))
+                }
+            }
+        }
+        return found
+    }
+
+    private func replica(of record: AppliedRecord) -> TableReplica {
+        TableReplica(region: record.region, table: self.file.names.tableNumber(of: record.key))
+    }
+}

@@ -1,0 +1,172 @@
+import History
+
+/// Checks that queries and scans return rows in order, within bounds, and without duplicates or
+/// gaps.
+///
+/// Each row of a strongly consistent page is also checked as a read (see ``HistoryIndex``). An
+/// eventually consistent page may be stale, unless nothing is in flight. Then a query must return
+/// the same rows in every region, however it is paged.
+struct PaginationCheck {
+    let file: HistoryIndex
+    let log: PageLog
+    var result = CheckResult(.pages)
+    private var bounds: [PageRequest: RowBounds] = [:]
+    private var completeCount = 0
+    private var compared = 0
+
+    init(_ file: HistoryIndex) {
+        self.file = file
+        self.log = file.evidence.pages
+    }
+
+    mutating func run() -> CheckResult {
+        for number in self.log.pages.indices where self.log.pages[number].isReceived {
+            self.result.judged += 1
+            self.checkPage(number)
+        }
+        for walk in self.file.walks.walks {
+            self.findDuplicate(in: walk)
+            guard walk.isComplete, !walk.isSegment else { continue }
+            self.completeCount += 1
+            self.findMissingItem(in: walk)
+        }
+        self.compareQuiescentReads()
+        self.result.metrics = [
+            CheckMetric("rows", self.log.rows.count), CheckMetric("read to the end", self.completeCount),
+            CheckMetric("compared at rest", self.compared),
+        ]
+        return self.result
+    }
+
+    // MARK: One page
+
+    mutating func bounds(of request: PageRequest) -> RowBounds {
+        let query = request.normalizedQuery
+        if let known = self.bounds[query] { return known }
+        let made = RowBounds(request, self.file.names)
+        self.bounds[query] = made
+        return made
+    }
+
+    /// Returns the key that determines a row's position.
+    func key(of row: PageRow) -> KeyText {
+        KeyText(
+            row.indexKey.map { self.file.names.bytes(of: $0) } ?? self.file.names.bytes(of: row.key)
+        )
+    }
+
+    private mutating func checkPage(_ number: Int) {
+        let page = self.log.pages[number]
+        if let limit = page.request.limit, page.rows.count > limit {
+            self.recordViolation("a page has more rows than its limit", [number])
+        }
+        if let last = page.last, last == page.request.after {
+            self.recordViolation("a page ends where it began", [number])
+        }
+        let bounds = self.bounds(of: page.request)
+        var former = self.lastRow(before: number).map { self.key(of: self.log.rows[$0]) }
+        for position in page.rows {
+            let row = self.log.rows[position]
+            let key = self.key(of: row)
+            guard let isInside = bounds.contains(key) else { continue }
+            guard isInside else {
+                return self.recordViolation("\(self.name(row)) does not match the request", [number])
+            }
+            guard page.request.prefix != nil else { continue }
+            if let former {
+                let order = bounds.compare(former, key)
+                guard page.request.isBackward ? order >= 0 : order <= 0 else {
+                    let pages = [self.file.walks.previous[number], number].compactMap { $0 }
+                    return self.recordViolation("\(self.name(row)) is out of order", pages)
+                }
+            }
+            former = key
+        }
+    }
+
+    /// Returns the last row of the preceding pages of the same read.
+    private func lastRow(before number: Int) -> Int? {
+        var page = self.file.walks.previous[number]
+        while let number = page {
+            if let last = self.log.pages[number].rows.last { return last }
+            page = self.file.walks.previous[number]
+        }
+        return nil
+    }
+
+    // MARK: One walk
+
+    private struct RowIdentity: Hashable {
+        var key: KeyName
+        var position: TextName?
+    }
+
+    private mutating func findDuplicate(in walk: PaginatedRead) {
+        var seen: [RowIdentity: Int] = [:]
+        for number in walk.pages {
+            for row in self.log.rows[self.log.pages[number].rows] {
+                let position = RowIdentity(key: row.key, position: row.indexKey)
+                if let before = seen.updateValue(number, forKey: position) {
+                    let pages = before == number ? [number] : [before, number]
+                    return self.recordViolation("\(self.name(row)) was returned twice", pages)
+                }
+            }
+        }
+    }
+
+    // MARK: At rest
+
+    /// Checks that reads with nothing in flight agree across regions, directions and page sizes.
+    private mutating func compareQuiescentReads() {
+        var first: [PageRequest: (walk: PaginatedRead, rows: [RowIdentity: ObservedValue])] = [:]
+        for walk in self.file.walks.walks where walk.isComplete && !walk.isSegment {
+            guard self.file.isQuiescent(walk) else { continue }
+            let request = self.log.pages[walk.pages[0]].request
+            guard !request.isPartial else { continue }
+            var rows: [RowIdentity: ObservedValue] = [:]
+            for row in self.log.rows(of: walk) {
+                rows[RowIdentity(key: row.key, position: row.indexKey)] = row.write
+            }
+            let query = request.normalizedQuery
+            guard let known = first[query] else {
+                first[query] = (walk, rows)
+                continue
+            }
+            self.compared += 1
+            guard let (key, what) = self.difference(known.rows, rows) else { continue }
+            self.recordViolation(
+                "\(self.file.names.display(key)) is \(what), though nothing had changed",
+                known.walk.pages.suffix(3) + walk.pages.suffix(3)
+            )
+        }
+    }
+
+    private func difference(
+        _ one: [RowIdentity: ObservedValue],
+        _ other: [RowIdentity: ObservedValue]
+    ) -> (KeyName, String)? {
+        let positions = Set(one.keys).union(other.keys).sorted { $0.key < $1.key }
+        for position in positions {
+            guard let left = one[position], let right = other[position] else {
+                return (position.key, "returned by only one of two queries")
+            }
+            // Entries need not name the write that made them.
+            if left != right, left != .unknown, right != .unknown {
+                return (position.key, "a different version in the other query")
+            }
+        }
+        return nil
+    }
+
+    // MARK: Text
+
+    func name(_ row: PageRow) -> String {
+        let position = row.indexKey.map { " at \(self.file.names.display($0))" } ?? ""
+        return self.file.names.display(row.key) + position
+    }
+
+    mutating func recordViolation(_ summary: String, _ pages: [Int], _ others: [String] = []) {
+        let lines = pages.suffix(6).map { self.file.text(self.log.pages[$0]) }
+        self.result.recordViolation(summary, others + lines)
+    }
+}

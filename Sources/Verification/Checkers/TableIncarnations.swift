@@ -1,0 +1,161 @@
+import History
+
+/// Maps a table name, region and time to the incarnation of the table.
+///
+/// A table that reuses a name begins empty and is independent of the earlier table. This happens
+/// after a deletion, and when two regions each create their own table.
+struct TableIncarnations {
+    private struct TableReplica: Hashable {
+        var table: TableName
+        var region: RegionRank
+    }
+
+    /// Each incarnation, numbered from zero, with the event position at which it begins.
+    private var incarnations: [TableReplica: [(begins: UInt32, life: Int)]] = [:]
+    /// How many tables of a name there were.
+    private var counts: [TableName: Int] = [:]
+
+    /// Numbers the incarnations, using `firstUses` to detect tables older than any creation record.
+    init(_ creations: [(table: TableCreationEvent, rank: UInt32)], firstUses: [TableName: UInt32]) {
+        for (creation, rank) in creations {
+            let incarnation: Int
+            if let origin = creation.origin {
+                incarnation = self.incarnation(of: creation.table, in: origin, at: rank)
+            } else {
+                let isKnown = firstUses[creation.table].map { $0 < rank } ?? false
+                incarnation = self.counts[creation.table] ?? (isKnown ? 1 : 0)
+                self.counts[creation.table] = incarnation + 1
+            }
+            let lookupKey = TableReplica(table: creation.table, region: creation.region)
+            self.incarnations[lookupKey, default: []].append((rank, incarnation))
+        }
+    }
+
+    /// Whether any name meant more than one table.
+    var hasReusedNames: Bool { self.counts.values.contains { $0 > 1 } }
+
+    func incarnation(of table: TableName, in region: RegionRank, at rank: UInt32) -> Int {
+        let incarnations = self.incarnations[TableReplica(table: table, region: region)] ?? []
+        return incarnations.last { $0.begins <= rank }?.life ?? 0
+    }
+}
+
+/// Names for the second table of a name and those after it: `users (2)`.
+private struct IncarnationNames {
+    private struct Key: Hashable {
+        var key: KeyName
+        var incarnation: Int
+    }
+
+    private(set) var names: HistoryNames
+    private var known: [Key: KeyName] = [:]
+
+    init(_ names: HistoryNames) { self.names = names }
+
+    private static func text(_ table: String, _ incarnation: Int) -> String { "\(table) (\(incarnation + 1))" }
+
+    mutating func table(_ table: TableName, _ incarnation: Int) -> TableName {
+        incarnation == 0 ? table : self.names.table(Self.text(self.names.display(table), incarnation))
+    }
+
+    mutating func key(_ key: KeyName, _ incarnation: Int) -> KeyName {
+        guard incarnation > 0 else { return key }
+        let lookupKey = Key(key: key, incarnation: incarnation)
+        if let known = self.known[lookupKey] { return known }
+        let table = self.names.display(tableOf: key)
+        let name = self.names.key(
+            self.names.bytes(of: key),
+            table: Array(Self.text(table, incarnation).utf8)
+        )
+        self.known[lookupKey] = name
+        return name
+    }
+}
+
+extension Evidence {
+    /// Gives each later incarnation of a table its own name, so that checks can ignore name reuse.
+    mutating func separateTableIncarnations(_ names: inout HistoryNames) {
+        guard !self.creations.isEmpty else { return }
+        let tables = (0..<UInt32(names.keyCount)).map {
+            TableName(names.tableNumber(of: KeyName($0)))
+        }
+        let incarnations = TableIncarnations(self.creations, firstUses: self.firstUses(tables))
+        guard incarnations.hasReusedNames else { return }
+        var made = IncarnationNames(names)
+        let homes = self.renameApplied(incarnations, tables, &made)
+        for (row, operation) in self.operations.enumerated() {
+            // A response belongs to the incarnation current at its time. An open operation may be
+            // in any.
+            let rank = operation.outcome == .open ? operation.invoked : operation.returned
+            let table = tables[Int(operation.key.number)]
+            let home = operation.outcome == .open ? operation.write.flatMap { homes[$0] } : nil
+            let incarnation = home ?? incarnations.incarnation(of: table, in: operation.region, at: rank)
+            self.operations[row].key = made.key(operation.key, incarnation)
+        }
+        for (row, state) in self.finals.enumerated() {
+            let table = tables[Int(state.key.number)]
+            let incarnation = incarnations.incarnation(of: table, in: state.region, at: .max)
+            self.finals[row].key = made.key(state.key, incarnation)
+        }
+        for (number, page) in self.pages.pages.enumerated() {
+            let request = page.request
+            let rank = page.isReceived ? page.responded : page.requested
+            let incarnation = incarnations.incarnation(of: request.table, in: request.region, at: rank)
+            guard incarnation > 0 else { continue }
+            let table = made.table(request.table, incarnation)
+            self.pages.rename(number, table: table) { made.key($0, incarnation) }
+        }
+        for (row, request) in self.disassociations.enumerated() {
+            let earlier = self.creations.partitionPoint { $0.table.time <= request.time }
+            let rank = earlier == 0 ? 0 : self.creations[earlier - 1].rank
+            let incarnation = incarnations.incarnation(of: request.table, in: request.region, at: rank)
+            self.disassociations[row].table = made.table(request.table, incarnation)
+        }
+        for (row, (creation, rank)) in self.creations.enumerated() {
+            let incarnation = incarnations.incarnation(of: creation.table, in: creation.region, at: rank)
+            self.creations[row].table.table = made.table(creation.table, incarnation)
+        }
+        names = made.names
+    }
+
+    /// Returns the position of each table's first successful use.
+    private func firstUses(_ tables: [TableName]) -> [TableName: UInt32] {
+        var first: [TableName: UInt32] = [:]
+        for operation in self.operations where operation.outcome == .ok {
+            let table = tables[Int(operation.key.number)]
+            first[table] = min(first[table] ?? .max, operation.returned)
+        }
+        for page in self.pages.pages where page.isReceived {
+            first[page.request.table] = min(first[page.request.table] ?? .max, page.responded)
+        }
+        return first
+    }
+
+    /// Assigns each apply record to the incarnation in which its partition first appeared.
+    ///
+    /// - Returns: The incarnation of each write, as applied in its own region.
+    private mutating func renameApplied(
+        _ incarnations: TableIncarnations,
+        _ tables: [TableName],
+        _ made: inout IncarnationNames
+    ) -> [WriteName: Int] {
+        struct Partition: Hashable {
+            var region: RegionRank
+            var number: UInt64
+        }
+        var partitions: [Partition: Int] = [:]
+        var homes: [WriteName: Int] = [:]
+        for (row, record) in self.applied.enumerated() {
+            let partition = Partition(region: record.region, number: record.partition)
+            let table = tables[Int(record.key.number)]
+            let incarnation =
+                partitions[partition] ?? incarnations.incarnation(of: table, in: record.region, at: record.rank)
+            partitions[partition] = incarnation
+            self.applied[row].key = made.key(record.key, incarnation)
+            if record.timestamp.region == record.region, let write = record.write.name {
+                homes[write] = incarnation
+            }
+        }
+        return homes
+    }
+}

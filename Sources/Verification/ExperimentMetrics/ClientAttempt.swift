@@ -1,0 +1,85 @@
+public import History
+
+/// A request as a client counts it: when it began, and whether it was served.
+public struct ClientAttempt: Equatable, Sendable {
+    /// The outcomes, ordered from best to worst.
+    public enum Outcome: UInt8, Sendable {
+        /// The service executed the request, which includes reporting a failed condition.
+        case served
+        /// The request was malformed, so a healthy service rejects it too.
+        case invalid
+        /// The table exists in no region, which is a client error.
+        case absent
+        /// The service returned a server error.
+        case failed
+        /// No response has arrived.
+        case none
+
+        public var isServed: Bool { self != .failed && self != .none }
+    }
+
+    /// When it began, or should have begun.
+    public var start: HistoryTime
+    /// The time of the response or of giving up, or `.max` while the request is in flight.
+    public var end: HistoryTime
+    public var region: RegionRank
+    public var kind: RequestKind
+    public var outcome: Outcome
+    /// Identifies what a read of at most one item asked for; nil for any other request.
+    var target: UInt64?
+    /// Whether it changes nothing; unlike its kind, this tells the two transactions apart.
+    public var isRead: Bool
+
+    public init(
+        start: HistoryTime,
+        end: HistoryTime = .max,
+        region: RegionRank,
+        kind: RequestKind,
+        outcome: Outcome = .none
+    ) {
+        self.start = start
+        self.end = end
+        self.region = region
+        self.kind = kind
+        self.outcome = outcome
+        self.isRead = kind.isRead
+    }
+
+    /// How long a client waits before it counts a request as lost.
+    public static let timeout: HistoryTime = 1_000_000_000
+
+    /// It was served in time.
+    var isGood: Bool { self.outcome.isServed && self.end - self.start <= Self.timeout }
+
+    /// The time at which the client knows the outcome: the end or the timeout, whichever is first.
+    var knownAt: HistoryTime { min(self.end, self.start + Self.timeout) }
+}
+
+/// The kinds of request that metrics distinguish.
+public enum RequestKind: UInt8, CaseIterable, Sendable {
+    case getItem, putItem, updateItem, deleteItem, page, transaction, scan
+
+    public var isRead: Bool { self == .getItem || self == .page || self == .scan }
+
+    /// The name in experiment files and reports.
+    public var name: String {
+        switch self {
+        case .getItem: "GetItem"
+        case .putItem: "PutItem"
+        case .updateItem: "UpdateItem"
+        case .deleteItem: "DeleteItem"
+        case .page: "Query"
+        case .scan: "Scan"
+        case .transaction: "Transaction"
+        }
+    }
+
+    init(_ operation: OperationKind) {
+        switch operation {
+        case .get: self = .getItem
+        case .put: self = .putItem
+        case .update: self = .updateItem
+        case .delete: self = .deleteItem
+        }
+    }
+}

@@ -1,0 +1,275 @@
+/// A quantity that an experiment can measure, defined once for files, tables and reports.
+public enum ExperimentMetric: String, CaseIterable, Sendable {
+    case availability, unavailable, detection, late, lost, overwritten, lag, converged, conflicts
+    case latency
+    case partialVisibility = "fracture window"
+    case deliveredTwice = "delivered twice"
+    case spread, restore
+    case replicasReady = "global again"
+    case corruptItems = "spoilt", differ
+    case hits
+    case staleReads = "stale reads"
+    case staleness
+    case staleAfterFailover = "stale after failover"
+    case tookEffect = "took effect"
+    case anomalies
+    case staleStrongReads = "old reads"
+    case rejectedWrites = "refused writes"
+    case failover
+    case failoverDetection = "failover detection"
+    case failoverDecision = "failover decision"
+    case failoverRedirection = "failover redirection"
+    case failoverRecovery = "failover recovery"
+    /// The time that one of the experiment's alarms spent in ALARM.
+    case alarm
+    /// The recovery point and the recovery time that the run achieved.
+    case rpo, rto
+    /// Time with failing requests that is not downtime.
+    case degraded
+    case disassociation
+    /// The longest period with failing requests, whether or not the program was served elsewhere.
+    case errorWindow = "error window"
+
+    /// The name in printed reports and the manual.
+    ///
+    /// JSON keeps the released name, `rawValue`, and expectations accept both.
+    public var displayName: String {
+        switch self {
+        case .corruptItems: "corrupt items"
+        case .rejectedWrites: "rejected writes"
+        case .partialVisibility: "partial visibility"
+        case .staleStrongReads: "stale strong reads"
+        case .replicasReady: "replicas ready"
+        default: self.rawValue
+        }
+    }
+
+    public enum Unit: Sendable {
+        /// Nanoseconds.
+        case time
+        /// Nanoseconds of unscaled (AWS) time.
+        case longTime
+        case count
+        /// Parts in a million.
+        case share
+    }
+
+    /// The units that the metric can be reported in.
+    public var units: [Unit] {
+        switch self {
+        case .availability, .hits: [.share]
+        case .unavailable, .detection, .lag, .converged, .latency, .partialVisibility, .alarm: [.time]
+        case .spread, .restore, .replicasReady, .staleness, .staleAfterFailover: [.time]
+        case .failover, .failoverDetection, .failoverDecision: [.time]
+        case .failoverRedirection, .failoverRecovery, .rto, .degraded, .disassociation: [.time]
+        case .errorWindow: [.time]
+        case .late, .rpo: [.time, .count]
+        case .lost, .overwritten, .conflicts, .deliveredTwice, .corruptItems, .differ: [.count]
+        case .staleReads, .anomalies, .staleStrongReads, .rejectedWrites: [.count]
+        case .tookEffect: [.longTime]
+        }
+    }
+
+    /// Whether the metric is reported as a percentile.
+    public var hasPercentile: Bool { self == .lag || self == .latency }
+
+    /// Whether the metric can be restricted to one region.
+    public var isRegional: Bool {
+        switch self {
+        case .availability, .unavailable, .detection, .latency, .hits, .staleReads, .staleness: true
+        case .rto, .degraded, .errorWindow: true
+        default: false
+        }
+    }
+
+    /// Whether only table steps produce the metric.
+    public var isTableMetric: Bool {
+        [.spread, .restore, .replicasReady, .corruptItems, .differ, .tookEffect, .disassociation].contains(
+            self
+        )
+    }
+
+    /// Whether only cache clients produce the metric.
+    public var isCacheMetric: Bool {
+        [.hits, .staleReads, .staleness, .staleAfterFailover].contains(self)
+    }
+
+    /// Whether the metric distinguishes MRSC from MREC tables.
+    public var isConsistencyMetric: Bool { [.anomalies, .staleStrongReads, .rejectedWrites].contains(self) }
+    /// The phases that add up to ``failover``, in time order.
+    public static let failoverParts: [ExperimentMetric] = [
+        .failoverDetection, .failoverDecision, .failoverRedirection, .failoverRecovery,
+    ]
+
+    /// Whether only a global endpoint produces the metric.
+    public var isFailoverMetric: Bool { self == .failover || Self.failoverParts.contains(self) }
+
+    /// Whether further requests can never decrease the metric.
+    var onlyGrows: Bool {
+        switch self {
+        case .unavailable, .detection, .lost, .overwritten, .conflicts, .deliveredTwice: true
+        case .restore, .replicasReady, .differ, .staleReads, .staleness, .staleAfterFailover: true
+        case .tookEffect, .rto, .disassociation, .errorWindow: true
+        case .anomalies, .staleStrongReads, .rejectedWrites: true
+        // The measurement restarts after each heal.
+        case .converged: false
+        // Until the failover is over, a request in flight can be mistaken for its end.
+        case .failover, .failoverDetection, .failoverDecision: false
+        case .failoverRedirection, .failoverRecovery: false
+        case .availability, .late, .lag, .latency, .partialVisibility, .alarm, .spread, .corruptItems, .hits: false
+        case .rpo: false
+        // A later failure can turn degraded time into downtime.
+        case .degraded: false
+        }
+    }
+
+    /// The one-sentence definition shown in reports.
+    public var definition: String {
+        switch self {
+        case .availability:
+            "share of requests served within 1 s, during faults and for 2 s afterwards, "
+                + "corrected for coordinated omission"
+        case .unavailable:
+            "total downtime of the worst region: time in which most reads or most writes "
+                + "failed, counted from the start of each failed request"
+        case .degraded:
+            "total degraded time of the worst region: time in which more than 1 % of requests "
+                + "failed, excluding downtime"
+        case .detection:
+            "time from the fault until the clients' success rate over one second fell below 99 %"
+        case .late:
+            "acknowledged writes that another region had not yet applied when their region failed"
+        case .lost:
+            "acknowledged writes whose effect is gone at the end, including those that "
+                + "a losing version built on and those left in a table that clients no longer "
+                + "use"
+        case .overwritten: "lost writes that were overwritten by another region's version"
+        case .lag:
+            "replication lag: time from a write's acknowledgement until another region applies it"
+        case .converged:
+            "time from the last heal until every region had all writes acknowledged before it"
+        case .conflicts:
+            "pairs of concurrent versions of an item; one conflict can lose several writes"
+        case .latency:
+            "time from the start of a request until its response, corrected for coordinated "
+                + "omission"
+        case .partialVisibility: "longest time that a transaction was only partly visible in another region"
+        case .deliveredTwice:
+            "changes delivered to trigger functions more than once, in one region or several"
+        case .spread: "longest time that a corrupt write took to reach every region"
+        case .restore: "time from the restore request until the new table is active"
+        case .replicasReady: "time from the restore request until the new table's replicas are active"
+        case .corruptItems: "items that are still corrupt at the end, in the table that clients use"
+        case .differ: "items that differed between two tables, in the worst comparison"
+        case .disassociation: "time from a Disassociate request until the table stands alone"
+        case .hits: "cache hit rate: share of reads served from the cache"
+        case .staleReads:
+            "cache hits older than an acknowledged write that had reached the region's table"
+        case .staleness: "longest time by which a cache hit was out of date"
+        case .staleAfterFailover:
+            "time from a failover until the last cache hit that was already stale at the failover"
+        case .tookEffect:
+            "time until the watched long timeout took effect, in unscaled (AWS) time"
+        case .anomalies:
+            "items whose writes and strongly consistent reads are not linearizable across regions"
+        case .staleStrongReads:
+            "strongly consistent reads that missed a write acknowledged before they began"
+        case .rejectedWrites:
+            "writes rejected with ReplicatedWriteConflictException; they had no effect"
+        case .failover:
+            "time from the fault until another region served the global endpoint's clients"
+        case .failoverDetection:
+            "time from the fault until health checks marked the region unhealthy or, if "
+                + "a manual switch came first, until clients detected the fault"
+        case .failoverDecision: "time from detection until DNS pointed to another region"
+        case .failoverRedirection:
+            "time from the DNS change until the first request reached the new region"
+        case .failoverRecovery:
+            "time from the first redirected request until requests stopped failing"
+        case .rpo:
+            "recovery point: the acknowledged writes not yet replicated when their region failed, "
+                + "as the age of the oldest or as a count"
+        case .rto:
+            "recovery time: the longest period in which reads or writes succeeded at no more than "
+                + "half their rate before the fault, over all regions"
+        case .errorWindow:
+            "longest period in which a region failed most reads or most writes, and more than "
+                + "1 % of all requests failed; a program that stops sending ends it"
+        case .alarm: "time that one of the experiment's alarms spent in ALARM during faults"
+        }
+    }
+}
+
+/// A metric with its scope: a region, a route, a kind of request or a percentile.
+public struct MetricSelector: Equatable, Sendable {
+    public var metric: ExperimentMetric
+    public var unit: ExperimentMetric.Unit
+    /// The region, or nil for the worst region or all together.
+    public var region: String?
+    /// The destination region, for ``ExperimentMetric/lag``.
+    public var destination: String?
+    public var kind: RequestKind?
+    /// In thousandths: 990 for p99, 1000 for the greatest.
+    public var percentile: Int
+    /// Whether downtime or degraded time takes the requests to all regions together.
+    public var isOverall: Bool
+    /// The alarm's name, for ``ExperimentMetric/alarm``.
+    public var alarm: String?
+
+    public init(
+        _ metric: ExperimentMetric,
+        unit: ExperimentMetric.Unit? = nil,
+        region: String? = nil,
+        destination: String? = nil,
+        kind: RequestKind? = nil,
+        percentile: Int = 990,
+        isOverall: Bool = false
+    ) {
+        self.metric = metric
+        self.unit = unit ?? metric.units[0]
+        self.region = region
+        self.destination = destination
+        self.kind = kind
+        self.percentile = percentile
+        self.isOverall = isOverall
+    }
+}
+
+/// A measured value and its certainty.
+public enum MetricReading: Equatable, Sendable {
+    case known(UInt64)
+    /// A lower bound, with the reason why the measurement was unfinished.
+    case atLeast(UInt64, String)
+    /// The value is within these bounds, and why it is not known more precisely.
+    case between(UInt64, UInt64, String)
+    /// A recovery that never came, after waiting this long. It exceeds every limit.
+    case never(UInt64, String)
+    case unknown(String)
+
+    /// The number to report; the upper of two bounds.
+    public var value: UInt64? {
+        switch self {
+        case .known(let value), .atLeast(let value, _), .between(_, let value, _),
+            .never(let value, _):
+            value
+        case .unknown: nil
+        }
+    }
+
+    var lowerBound: UInt64? { if case .between(let low, _, _) = self { low } else { self.value } }
+
+    /// Why the value is not exact; nil if it is.
+    public var caveat: String? {
+        switch self {
+        case .known: nil
+        case .atLeast(_, let why), .between(_, _, let why), .never(_, let why), .unknown(let why):
+            why
+        }
+    }
+
+    /// Returns another value that is as certain as this one.
+    func replacingValue(_ value: UInt64) -> MetricReading {
+        guard self.value != nil else { return self }
+        return self.caveat.map { .atLeast(value, $0) } ?? .known(value)
+    }
+}

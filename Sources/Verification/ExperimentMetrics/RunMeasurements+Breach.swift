@@ -1,0 +1,49 @@
+import Checkers
+public import History
+
+extension RunMeasurements {
+    /// Returns when a metric that only grows first exceeded its limit, or nil if there is no such
+    /// time.
+    public func firstBreach(of expectation: Expectation) -> HistoryTime? {
+        let subject = expectation.subject
+        guard expectation.relation.isUpperBound else { return nil }
+        let allowed =
+            expectation.relation == .below ? max(1, expectation.limit) - 1 : expectation.limit
+        switch subject.metric {
+        case .lost:
+            let times =
+                self.lost.map(\.winner?.time) + self.strandedWrites.map { Optional($0.returnedAt) }
+            return self.lossTime(number: allowed, times)
+        case .overwritten:
+            return self.lossTime(number: allowed, self.lost.map(\.winner?.time))
+        case .unavailable, .degraded: return self.budgetExhaustionTime(limit: expectation.limit, for: subject)
+        case .rto, .errorWindow:
+            let periods =
+                subject.metric == .rto
+                ? self.downtimes(subject).flatMap(\.periods) : self.errorWindows(subject)
+            return periods.filter { $0.length > allowed }.map { $0.from + expectation.limit }.min()
+        case .converged: return self.healedAt.map { $0 + expectation.limit }
+        default: return nil
+        }
+    }
+
+    /// Returns the time of the first loss beyond `number`.
+    private func lossTime(number: UInt64, _ times: [HistoryTime?]) -> HistoryTime? {
+        let known = times.compactMap { $0 }.sorted()
+        return number < known.count ? known[Int(number)] : nil
+    }
+
+    /// Returns the time at which the accumulated periods reach the limit.
+    private func budgetExhaustionTime(limit: HistoryTime, for subject: MetricSelector) -> HistoryTime? {
+        let regions: [RegionRank?] = subject.isOverall ? [nil] : self.regions(subject)
+        let all = regions.map { self.windows(subject.metric, in: $0) }
+        return all.compactMap { windows -> HistoryTime? in
+            var rest = limit
+            for window in windows {
+                if window.length > rest { return window.from + rest }
+                rest -= window.length
+            }
+            return nil
+        }.min()
+    }
+}

@@ -1,0 +1,106 @@
+import History
+
+/// Client-side metrics.
+extension RunMeasurements {
+    /// Returns the rank of the selected region, or all ranks if none is selected.
+    func regions(_ subject: MetricSelector) -> [RegionRank] {
+        let all = self.names.regions.indices
+        guard let name = subject.region else { return all.map { RegionRank($0) } }
+        return all.filter { self.names.regions[$0] == name }.map { RegionRank($0) }
+    }
+
+    func attempts(in region: RegionRank) -> some Sequence<ClientAttempt> {
+        self.attempts.lazy.filter { $0.region == region }
+    }
+
+    /// The time after a heal that still counts as part of the fault.
+    ///
+    /// Clients need time to recover, which is the entire cost of a restart.
+    static let recoveryGrace: HistoryTime = 2_000_000_000
+
+    /// Returns the requests to the subject's regions, weighted for coordinated omission.
+    private func weightedAttempts(
+        _ subject: MetricSelector,
+        during periods: [Span]
+    ) -> [(attempt: ClientAttempt, weight: Double)] {
+        let regions = self.regions(subject)
+        let attempts = self.attempts.filter { regions.contains($0.region) }
+        guard !self.isOpenLoop else { return attempts.map { ($0, 1) } }
+        let weights = RequestWeights(attempts, self.service).weights(during: periods)
+        return zip(attempts, weights).map { ($0, $1) }
+    }
+
+    func availability(_ subject: MetricSelector) -> MetricReading {
+        if let calls = self.probeCalls(for: subject) { return self.availability(of: calls) }
+        let periods = self.outages.map {
+            Span($0.from, $0.until.map { $0 + Self.recoveryGrace } ?? .max)
+        }
+        var (all, failed) = (0.0, 0.0)
+        for (attempt, weight) in self.weightedAttempts(subject, during: periods)
+        where self.overlapsFault(attempt, andAfter: Self.recoveryGrace) {
+            all += weight
+            if !attempt.isGood { failed += weight }
+        }
+        guard all > 0 else { return .unknown(self.noRequestsReason(subject)) }
+        return .known(1_000_000 - min(1_000_000, UInt64((failed * 1_000_000 / all).rounded(.up))))
+    }
+
+    func noRequestsReason(_ subject: MetricSelector) -> String {
+        "no request was made \(subject.region.map { "in \($0) " } ?? "")during a fault"
+    }
+
+    func detectionTime(_ subject: MetricSelector) -> MetricReading {
+        guard !self.outages.isEmpty else { return .unknown("no fault was injected") }
+        let after = Span(self.faultSpan.from, self.span.until)
+        let alarms = self.regions(subject).compactMap {
+            Availability.detectionTime(self.attempts(in: $0), in: after)
+        }
+        guard let first = alarms.min() else { return .unknown("clients saw no failures") }
+        // With several faults, attribute the detection to the latest one.
+        let cause = self.outages.map(\.from).filter { $0 <= first }.max() ?? self.faultSpan.from
+        return .known(first - min(first, cause))
+    }
+
+    func latency(_ subject: MetricSelector) -> MetricReading {
+        if let calls = self.probeCalls(for: subject) {
+            return Self.latency(subject.percentile, of: calls.map(\.wait))
+        }
+        let waits: [(wait: Wait, weight: Double)] = self.weightedAttempts(subject, during: [self.span])
+            .filter { subject.kind ?? $0.attempt.kind == $0.attempt.kind }
+            .map { attempt, weight in
+                // A client that gave up knows only a lower bound.
+                let length = min(attempt.end, self.span.until) - attempt.start
+                return ((length, attempt.outcome != .none), weight)
+            }
+            .sorted { Self.isShorter($0.wait, $1.wait) }
+        guard var found = waits.last?.wait else { return .unknown("no such request was made") }
+        // Counting from the slowest request keeps the maximum exact despite rounding.
+        let total = waits.reduce(0) { $0 + $1.weight }
+        var slower = 0.0
+        for (wait, weight) in waits.reversed() {
+            guard slower * 1_000 <= total * Double(1_000 - subject.percentile) else { break }
+            found = wait
+            slower += weight
+        }
+        return found.isOver
+            ? .known(found.length) : .atLeast(found.length, "requests got no response")
+    }
+
+    typealias Wait = (length: HistoryTime, isOver: Bool)
+
+    /// Orders waits by length; of two equal waits, the unfinished one is longer.
+    private static func isShorter(_ one: Wait, _ other: Wait) -> Bool {
+        (one.length, one.isOver ? 0 : 1) < (other.length, other.isOver ? 0 : 1)
+    }
+
+    /// Returns a percentile, given in thousandths, or nil if there are no waits.
+    static func percentile(_ percentile: Int, of waits: [Wait]) -> Wait? {
+        let sorted = waits.sorted(by: self.isShorter)
+        return self.percentileIndex(percentile, of: sorted.count).map { sorted[$0] }
+    }
+
+    /// Returns the index of a percentile, given in thousandths, among `count` sorted values.
+    static func percentileIndex(_ percentile: Int, of count: Int) -> Int? {
+        count == 0 ? nil : max(0, (count * percentile + 999) / 1_000 - 1)
+    }
+}

@@ -1,0 +1,174 @@
+import Checkers
+public import History
+
+/// One part of a run, with what happened in it.
+public struct Phase: Sendable {
+    public enum Name: String, Sendable { case before, outage, failback, after }
+
+    public var name: Name
+    public var span: Span
+    /// The probe's calls that started in the phase, or else the DynamoDB requests.
+    public var requests: Int
+    public var failed: Int
+    public var downtime: HistoryTime
+    public var medianLatency: MetricReading
+    public var latency99: MetricReading
+    public var lost: MetricReading
+    public var conflicts: MetricReading
+}
+
+/// Splits a run into the time before, during and after its faults.
+extension RunMeasurements {
+    /// When clients were back in the regions that had failed; nil if they have not all returned.
+    ///
+    /// Writes decide this if there were any, because a health check may read all the time.
+    public var failbackTime: HistoryTime? {
+        guard let healedAt = self.healedAt else { return nil }
+        var latest = healedAt
+        let served = self.attempts.filter { $0.outcome == .served }
+        for region in Set(self.outages.flatMap(self.regions(in:))) {
+            let before = served.filter { $0.end < self.faultSpan.from }
+            let hasWritten = before.contains { $0.region == region && !$0.kind.isRead }
+            let usual = before.filter { !(hasWritten && $0.kind.isRead) }
+            let ownCount = usual.count { $0.region == region }
+            guard ownCount > 0 else { continue }
+            let later = served.filter { $0.end >= healedAt && !(hasWritten && $0.kind.isRead) }
+            let share = Double(ownCount) / Double(usual.count)
+            guard let time = Self.returnTime(to: region, share: share, in: later) else {
+                return nil
+            }
+            latest = max(latest, time)
+        }
+        return latest
+    }
+
+    /// Returns since when a region has served at least half of its usual share of the requests.
+    ///
+    /// The search runs backward and ends at a second of absence. Retries that reach the region just
+    /// after the heal therefore do not count as a return.
+    private static func returnTime(to region: RegionRank, share: Double, in served: [ClientAttempt])
+        -> HistoryTime?
+    {
+        // A difference of this many requests is taken to be more than chance.
+        let margin = 2.5
+        var (surplus, peak) = (0.0, 0.0)
+        var start: HistoryTime?
+        let newestFirst = served.sorted { $0.end > $1.end }
+        for attempt in newestFirst {
+            surplus += (attempt.region == region ? 1 : 0) - share / 2
+            if surplus > peak { (peak, start) = (surplus, attempt.end) }
+            let absence = (start ?? newestFirst[0].end) - attempt.end
+            if peak - surplus >= margin, absence >= 1_000_000_000 {
+                return peak >= margin ? start : nil
+            }
+        }
+        return start
+    }
+
+    /// When clients had returned and recovered, and the writes around their return had replicated.
+    private func failbackEnd(healedAt: HistoryTime, _ downtime: [Span]) -> HistoryTime {
+        let back = self.failbackTime ?? healedAt
+        let recovered = downtime.filter { $0.from <= back + Self.recoveryGrace }.map(\.until).max()
+        let arrivals = self.arrivals.routes.flatMap { self.arrivals[$0] }
+            .filter { $0.acknowledged <= back }.map(\.arrived)
+        return max(back, recovered ?? 0, arrivals.max() ?? 0)
+    }
+
+    /// The phases that the run reached, in order; none without a fault.
+    public func phases() -> [Phase] {
+        guard !self.outages.isEmpty else { return [] }
+        let downtime = self.downtimes().flatMap(\.periods)
+        var starts: [(name: Phase.Name, time: HistoryTime)] = [
+            (.before, self.span.from), (.outage, max(self.span.from, self.faultSpan.from)),
+        ]
+        if let healedAt = self.healedAt {
+            let settled = self.failbackEnd(healedAt: healedAt, downtime)
+            starts +=
+                self.failbackTime == nil
+                ? [(.after, healedAt)] : [(.failback, healedAt), (.after, settled)]
+        }
+        let end = self.watchedSpan.until
+        let spans = zip(starts, starts.dropFirst().map(\.time) + [end])
+            .map { (name: $0.name, span: Span($0.time, min($1, end))) }
+            .filter { $0.span.length > 0 }
+        let (losses, conflicts) = (self.lossTimes, self.conflictTimes)
+        let totals = (self.reading(of: MetricSelector(.lost)), self.reading(of: MetricSelector(.conflicts)))
+        return spans.enumerated().map { index, phase in
+            // The outer phases take all earlier and later times, so that the counts add up.
+            let from = index == 0 ? 0 : phase.span.from
+            let range = from..<(index == spans.count - 1 ? .max : phase.span.until)
+            let requests = self.requests(startingIn: range)
+            return Phase(
+                name: phase.name,
+                span: phase.span,
+                requests: requests.count,
+                failed: requests.count { !$0.isSuccess },
+                downtime: Self.coverage(of: phase.span, by: downtime),
+                medianLatency: Self.latency(500, of: requests.map(\.wait)),
+                latency99: Self.latency(990, of: requests.map(\.wait)),
+                lost: totals.0.replacingValue(UInt64(losses.count { range.contains($0) })),
+                conflicts: totals.1.replacingValue(UInt64(conflicts.count { range.contains($0) }))
+            )
+        }
+    }
+
+    private func requests(startingIn range: Range<HistoryTime>) -> [(wait: Wait, isSuccess: Bool)] {
+        if let probe = self.observation.probe {
+            return probe.filter { range.contains($0.span.from) }
+                .map { ($0.wait, $0.outcome == .succeeded) }
+        }
+        let end = self.watchedSpan.until
+        return self.attempts.filter { range.contains($0.start) }.map {
+            ((min($0.end, end) - $0.start, $0.outcome != .none), $0.outcome == .served)
+        }
+    }
+
+    /// The time within a span that at least one of the periods covers.
+    private static func coverage(of span: Span, by periods: [Span]) -> HistoryTime {
+        var (total, covered): (HistoryTime, HistoryTime) = (0, span.from)
+        for period in periods.sorted(by: { $0.from < $1.from }) {
+            let part = Span(max(period.from, covered), min(period.until, span.until))
+            total += part.length
+            covered = max(covered, part.until)
+        }
+        return total
+    }
+
+    // MARK: When writes were lost
+
+    /// Returns when a write was lost: when the winning region first wrote the item without it.
+    ///
+    /// Replicas discard the write only when they meet, which would blame every loss on the heal. A
+    /// write without a winner is lost when its region fails.
+    func lossTime(of write: LostWrite) -> HistoryTime {
+        guard let winner = write.winner else { return max(write.acknowledgedAt, self.faultSpan.from) }
+        return self.firstWrite(of: write.key, in: winner.region, since: write.acknowledgedAt)
+    }
+
+    /// Returns `time` itself if the region made no later write.
+    private func firstWrite(of key: KeyName, in region: RegionRank, since time: HistoryTime)
+        -> HistoryTime
+    {
+        let rows = self.file.operations[Int(key.number)]
+        let later = rows[rows.partitionPoint { self.file.operation($0).invokedAt < time }...]
+        return later.lazy.map(self.file.operation).first {
+            $0.kind.isWrite && $0.region == region && $0.outcome == .ok
+        }?.returnedAt ?? time
+    }
+
+    private var lossTimes: [HistoryTime] {
+        self.lost.map(self.lossTime) + self.strandedWrites.map(\.returnedAt)
+    }
+
+    private var conflictTimes: [HistoryTime] {
+        Dictionary(grouping: self.conflicts, by: \.key).flatMap { key, conflicts in
+            let writes = AcknowledgedWrites(Int(key.number), self.file).known
+            let rows = Dictionary(writes.map { ($0.timestamp, $0.row) }) { first, _ in first }
+            return conflicts.map { conflict -> HistoryTime in
+                guard let row = rows[conflict.loser] else { return conflict.detectedAt }
+                let time = min(self.file.operation(row).returnedAt, conflict.detectedAt)
+                return self.firstWrite(of: key, in: conflict.winner.region, since: time)
+            }
+        }
+    }
+}

@@ -1,0 +1,304 @@
+import NodeCore
+import Placement
+import Primitives
+import Raft
+import RaftGroups
+
+/// Checks invariants across the replicas of each Raft group after every turn.
+///
+/// These are the externally visible forms of Raft's safety properties (Figure 3 of the paper): one
+/// leader per term, log matching, leader completeness and state machine safety. In addition, no two
+/// nodes may hold a group's read lease at once.
+struct RaftSafetyChecks {
+    private struct GroupKey: Hashable {
+        var region: RegionID
+        var group: PartitionID
+    }
+
+    /// The combined observations of all replicas of one group.
+    private struct Record {
+        let key: GroupKey
+        /// The leader of each term, in an array because terms are few.
+        var leaders: [(term: Term, replica: ReplicaID)] = []
+        /// Hashes of entries by position, with the term before them.
+        var entries: [Position: UInt64] = [:]
+        /// The entry committed at each index, which must never change.
+        var committed: [UInt64: Position] = [:]
+        /// By rising terms: the highest index known to be committed in it or before.
+        var commits: [(term: Term, index: LogIndex)] = []
+        /// Machines whose replica leads now, in some term.
+        var leading: [Int] = []
+        /// Each machine's last applied index, and the highest one on disks that it has lost.
+        var applied: [(machine: Int, incarnation: UInt32, latest: LogIndex, lost: LogIndex)] = []
+    }
+
+    private struct Position: Hashable {
+        var index: UInt64
+        var term: UInt64
+    }
+
+    /// A replica's state after its machine's last turn.
+    private struct ReplicaState {
+        var view: GroupView
+        /// Everything in its log up to here was compared.
+        var compared: LogIndex
+        /// The index of its group in `records`.
+        var record: Int
+    }
+
+    private var records: [Record] = []
+    /// The index of each group in `records`.
+    private var indexes: [GroupKey: Int] = [:]
+    /// Groups that several machines lead, each in a term of its own.
+    private var contested: [Int] = []
+    /// By machine and slot.
+    private var seen: [[ReplicaState?]]
+    private var moves = RebalanceSafetyChecks()
+    private(set) var violations: [String] = []
+
+    init(machines: Int) { self.seen = [[ReplicaState?]](repeating: [], count: machines) }
+
+    mutating func forget(_ machine: Machine) {
+        for slot in self.seen[machine.index].indices { self.forget(slot, of: machine) }
+        self.seen[machine.index] = []
+        self.moves.forget(machine)
+    }
+
+    private mutating func forget(_ slot: Int, of machine: Machine) {
+        let old = self.seen[machine.index][slot]
+        self.seen[machine.index][slot] = nil
+        guard let old, old.view.isLeader else { return }
+        self.recordLeadership(of: machine, leads: false, record: old.record)
+    }
+
+    private mutating func recordLeadership(of machine: Machine, leads: Bool, record: Int) {
+        self.records[record].leading.removeAll { $0 == machine.index }
+        if leads { self.records[record].leading.append(machine.index) }
+        self.contested.removeAll { $0 == record }
+        if self.records[record].leading.count > 1 { self.contested.append(record) }
+    }
+
+    /// Returns the index of a group's record, and adds the record if it is missing.
+    private mutating func index(of key: GroupKey) -> Int {
+        if let index = self.indexes[key] { return index }
+        self.indexes[key] = self.records.count
+        self.records.append(Record(key: key))
+        return self.records.count - 1
+    }
+
+    private mutating func reportViolation(_ text: String) {
+        if self.violations.count < 10 { self.violations.append(text) }
+    }
+
+    mutating func checkTurn(of machine: Machine, in world: World) {
+        guard let process = machine.process else { return }
+        let slots = process.loop.withNode { $0.slotCount }
+        while self.seen[machine.index].count < slots { self.seen[machine.index].append(nil) }
+        // A group that was not flushed is as it was.
+        for slot in process.loop.withNode({ $0.flushedSlots }) {
+            guard let view = process.loop.withNode({ $0.groupView(at: slot) }) else {
+                self.forget(slot, of: machine)
+                continue
+            }
+            self.checkReplica(view, machine: machine, process: process, world: world)
+        }
+        if world.membership.layout.version > 0, let text = self.moves.checkTurn(of: machine, in: world) {
+            self.reportViolation(text)
+        }
+        for record in self.contested where self.records[record].key.region == machine.region {
+            guard self.records[record].leading.contains(machine.index) else { continue }
+            self.checkLeases(record, world)
+        }
+    }
+
+    private mutating func checkReplica(
+        _ view: GroupView,
+        machine: Machine,
+        process: Machine.Process,
+        world: World
+    ) {
+        let seen = self.seen[machine.index][view.slot].flatMap {
+            $0.view.id == view.id && $0.view.replica == view.replica ? $0 : nil
+        }
+        let old = seen?.view
+        let record =
+            seen?.record ?? self.index(of: GroupKey(region: machine.region, group: view.id))
+        let location = { "\(world.name(machine.index)), group \(view.id.number)" }
+        if view.applied > view.commit || view.commit > view.last.index {
+            self.reportViolation(
+                "\(location()): applied \(view.applied.value) <= commit "
+                    + "\(view.commit.value) <= last \(view.last.index.value) does not hold"
+            )
+        }
+        if let old {
+            if view.term < old.term {
+                self.reportViolation("\(location()): term \(old.term.value) becomes \(view.term.value)")
+            }
+            if view.applied < old.applied, !view.isInstalling, view.installs == old.installs {
+                self.reportViolation(
+                    "\(location()): applied \(old.applied.value) becomes "
+                        + "\(view.applied.value)"
+                )
+            }
+        }
+        var compared = seen?.compared ?? view.base.index
+        if view.last.index < compared { compared = view.commit }
+        if old?.last != view.last || old?.term != view.term {
+            // The log may have been truncated and rewritten, so compare again from the commit
+            // index.
+            compared = min(compared, max(view.commit, view.base.index))
+            compared = self.checkLogMatching(view, from: compared, record: record, process: process, location: location)
+        }
+        if old?.isLeader != view.isLeader || (view.isLeader && old?.term != view.term) {
+            self.checkLeadership(view, record: record, machine: machine, process: process, location: location)
+        }
+        if view.commit > (old?.commit ?? view.base.index) {
+            self.checkCommits(view, from: old?.commit ?? view.base.index, record: record, process: process, location: location)
+        }
+        if view.id != .catalog { self.checkRebuild(view, record: record, machine: machine, location: location) }
+        self.seen[machine.index][view.slot] = ReplicaState(view: view, compared: compared, record: record)
+    }
+
+    /// Checks that a rebuilt replica serves no reads until it has everything that its old disk had.
+    private mutating func checkRebuild(
+        _ view: GroupView,
+        record: Int,
+        machine: Machine,
+        location: () -> String
+    ) {
+        let incarnation = view.replica.incarnation
+        let known = self.records[record].applied.firstIndex { $0.machine == machine.index }
+        var lost = LogIndex.zero
+        if let known {
+            let former = self.records[record].applied[known]
+            lost = former.incarnation == incarnation ? former.lost : max(former.lost, former.latest)
+            self.records[record].applied[known] = (machine.index, incarnation, view.applied, lost)
+        } else {
+            self.records[record].applied.append((machine.index, incarnation, view.applied, lost))
+        }
+        guard view.canServeReads, view.last.index < lost else { return }
+        self.reportViolation(
+            "\(location()): serves reads with a log up to \(view.last.index.value), but "
+                + "had applied \(lost.value) on its previous disk"
+        )
+    }
+
+    /// Log matching: entries of one index and term are the same, and so is what is before them.
+    private mutating func checkLogMatching(
+        _ view: GroupView,
+        from: LogIndex,
+        record: Int,
+        process: Machine.Process,
+        location: () -> String
+    ) -> LogIndex {
+        guard view.last.index > from else { return from }
+        let first = LogIndex(from.value + 1)
+        let last = view.last.index
+        guard
+            let entries = process.loop.withNode({
+                $0.entries(from: first, through: last, slot: view.slot)
+            }),
+            var previous = process.loop.withNode({ $0.term(at: from, slot: view.slot) })
+        else { return from }
+        var reached = from
+        for entry in entries {
+            let position = Position(index: entry.index.value, term: entry.term.value)
+            let hash = XXHash64.hash(
+                entry.payload,
+                seed: previous.value << 8 | UInt64(entry.kind.rawValue)
+            )
+            let known = self.records[record].entries.updateValue(hash, forKey: position)
+            if let known, known != hash {
+                self.reportViolation(
+                    "\(location()): entry \(entry.index.value) of term \(entry.term.value) "
+                        + "differs from another replica's (log matching)"
+                )
+            }
+            previous = entry.term
+            reached = entry.index
+        }
+        return reached
+    }
+
+    private mutating func checkLeadership(
+        _ view: GroupView,
+        record: Int,
+        machine: Machine,
+        process: Machine.Process,
+        location: () -> String
+    ) {
+        self.recordLeadership(of: machine, leads: view.isLeader, record: record)
+        guard view.isLeader else { return }
+        if let known = self.records[record].leaders.first(where: { $0.term == view.term }) {
+            if known.replica != view.replica {
+                self.reportViolation(
+                    "\(location()): leads term \(view.term.value), which node "
+                        + "\(known.replica.node.index) led (one leader per term)"
+                )
+            }
+        } else {
+            self.records[record].leaders.append((view.term, view.replica))
+        }
+        // Leader completeness (§5.4): what earlier terms committed is in the log.
+        guard let commit = self.records[record].commits.last(where: { $0.term < view.term }),
+            let position = self.records[record].committed[commit.index.value],
+            commit.index > view.base.index
+        else { return }
+        let term = process.loop.withNode { $0.term(at: commit.index, slot: view.slot) }
+        if view.last.index < commit.index || (term != nil && term != Term(position.term)) {
+            self.reportViolation(
+                "\(location()): leads term \(view.term.value) without entry "
+                    + "\(commit.index.value) of term \(position.term), committed in term "
+                    + "\(commit.term.value) (leader completeness)"
+            )
+        }
+    }
+
+    /// State machine safety: at one index all replicas commit the same.
+    private mutating func checkCommits(
+        _ view: GroupView,
+        from: LogIndex,
+        record: Int,
+        process: Machine.Process,
+        location: () -> String
+    ) {
+        var index = max(from, view.base.index)
+        while index < view.commit {
+            index = LogIndex(index.value + 1)
+            guard let term = process.loop.withNode({ $0.term(at: index, slot: view.slot) }) else {
+                continue
+            }
+            let position = Position(index: index.value, term: term.value)
+            let known = self.records[record].committed.updateValue(position, forKey: index.value)
+            if let known, known != position {
+                self.reportViolation(
+                    "\(location()): commits entry \(index.value) of term \(term.value); "
+                        + "of term \(known.term) elsewhere (state machine safety)"
+                )
+            }
+        }
+        let last = self.records[record].commits.last
+        if last == nil || last!.index < view.commit {
+            if let last, last.term == view.term {
+                self.records[record].commits[self.records[record].commits.count - 1].index =
+                    view.commit
+            } else if last == nil || last!.term < view.term {
+                self.records[record].commits.append((view.term, view.commit))
+            }
+        }
+    }
+
+    private mutating func checkLeases(_ record: Int, _ world: World) {
+        let group = self.records[record].key.group
+        let holders = self.records[record].leading.filter { index in
+            world.machines[index].process?.loop.withNode {
+                $0.hasLeaderLease(for: group, now: world.uptime)
+            }
+                ?? false
+        }
+        if holders.count > 1 {
+            let names = holders.map { world.name($0) }.joined(separator: " and ")
+            self.reportViolation("\(names) both hold the lease of group \(group.number)")
+        }
+    }
+}

@@ -1,0 +1,118 @@
+import DataModel
+import DynamoAPI
+import History
+
+/// The same requests in PartiQL, where an INSERT never replaces and an UPDATE never makes an item.
+extension WorkloadRequestBuilder {
+    /// A statement and the values of its `?` placeholders.
+    typealias StatementText = (text: String, parameters: [AttributeValue])
+
+    /// - Returns: The request and its implicit condition on the existing item.
+    func statement(
+        _ drawn: GeneratedOperation,
+        _ write: [UInt8],
+        _ attributes: WriteAttributes
+    ) -> (operation: DynamoAPI.Operation, condition: WriteCondition) {
+        switch drawn.kind {
+        case .put, .conditionalPut:
+            let item = self.put(drawn.key, write, attributes).key
+            return (Self.executeRequest(self.insertStatement(item)), .exists(false))
+        case .update: return (Self.executeRequest(self.updateStatement(key: drawn.key, write: write, attributes: attributes)), .exists(true))
+        case .delete: return (Self.executeRequest(self.deleteStatement(drawn.key)), .none)
+        case .strongGet, .eventualGet:
+            let isConsistent = drawn.kind == .strongGet
+            return (Self.executeRequest(self.selectStatement(drawn.key), isConsistent: isConsistent), .none)
+        case .wide: preconditionFailure("asked for otherwise")
+        }
+    }
+
+    // MARK: Texts
+
+    func insertStatement(_ item: Item) -> StatementText {
+        let entries = item.unpacked().entries
+        let members = entries.map { "'\(Self.text($0.name))': ?" }.joined(separator: ", ")
+        return ("INSERT INTO \(Self.table) VALUE {\(members)}", entries.map(\.value))
+    }
+
+    private func updateStatement(key: Int, write: [UInt8], attributes: WriteAttributes) -> StatementText {
+        let set = [(name: TablePlan.Names.write, value: .string(write))] + attributes.present
+        var text = "UPDATE \(Self.table) SET n = if_not_exists(n, 0) + 1"
+        for entry in set { text += ", \(Self.text(entry.name)) = ?" }
+        for name in attributes.absent { text += " REMOVE \(Self.text(name))" }
+        let (condition, values) = self.whereClause(key)
+        return (text + condition, set.map(\.value) + values)
+    }
+
+    func deleteStatement(_ key: Int) -> StatementText {
+        let (condition, values) = self.whereClause(key)
+        return ("DELETE FROM \(Self.table)" + condition, values)
+    }
+
+    func selectStatement(_ key: Int) -> StatementText {
+        let (condition, values) = self.whereClause(key)
+        return ("SELECT * FROM \(Self.table)" + condition, values)
+    }
+
+    private func whereClause(_ key: Int) -> StatementText {
+        let entries = self.keys[key].unpacked().entries
+        let text = entries.map { "\(Self.text($0.name)) = ?" }.joined(separator: " AND ")
+        return (" WHERE " + text, entries.map(\.value))
+    }
+
+    private static func text(_ name: [UInt8]) -> String { String(decoding: name, as: UTF8.self) }
+
+    // MARK: Requests
+
+    /// One SELECT of several items, in a table without sort key.
+    func selectStatement(of keys: [Int], isConsistent: Bool) -> DynamoAPI.Operation {
+        let placeholders = keys.map { _ in "?" }.joined(separator: ", ")
+        let text = "SELECT * FROM \(Self.table) WHERE p IN [\(placeholders)]"
+        return Self.executeRequest(
+            (text, keys.map { self.whereClause($0).parameters[0] }),
+            isConsistent: isConsistent
+        )
+    }
+
+    func batch(_ texts: [StatementText], isConsistent: Bool = false) -> DynamoAPI.Operation {
+        let members = texts.map { Self.member($0, isConsistent: isConsistent) }
+        return .statement(.batch(StatementBatch(members: members)))
+    }
+
+    func transaction(_ texts: [StatementText]) -> DynamoAPI.Operation {
+        let members = texts.map { Self.member($0, isConsistent: false) }
+        return .statement(.transaction(StatementTransaction(members: members)))
+    }
+
+    private static func executeRequest(_ text: StatementText, isConsistent: Bool = false) -> DynamoAPI.Operation {
+        self.requireValid(text) { () throws(ServiceError) in
+            .statement(
+                try StatementOperation(
+                    Array(text.text.utf8),
+                    parameters: text.parameters,
+                    consistentRead: isConsistent
+                )
+            )
+        }
+    }
+
+    private static func member(_ text: StatementText, isConsistent: Bool) -> StatementMember {
+        self.requireValid(text) { () throws(ServiceError) in
+            try StatementMember(
+                Array(text.text.utf8),
+                parameters: text.parameters,
+                consistentRead: isConsistent
+            )
+        }
+    }
+
+    private static func requireValid<Result>(
+        _ text: StatementText,
+        _ read: () throws(ServiceError) -> Result
+    ) -> Result {
+        do throws(ServiceError) {
+            return try read()
+        } catch {
+            preconditionFailure("\(text.text): \(error.message)")
+        }
+    }
+}

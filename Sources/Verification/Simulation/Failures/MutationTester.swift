@@ -1,0 +1,216 @@
+public import Primitives
+
+/// The result of searching for a seed that exposes an injected bug.
+public struct MutationTestResult: Sendable {
+    public var bug: Bug
+    /// The overrides with which the scenarios were generated.
+    public var overrides: ScenarioGenerator.Overrides
+    /// The seed that exposed the bug, or nil if none did.
+    public var seed: UInt64?
+    public var failure: SimulationFailure?
+    public var seedsTried = 0
+    /// The number of operations in the failing run.
+    public var operations: UInt64 = 0
+
+    /// The invariant or checker, in a few words.
+    public var detectedBy: String {
+        guard let failure = self.failure else { return "nothing" }
+        let head = failure.text.split(separator: "\n").first.map(String.init) ?? ""
+        return "\(failure.source.rawValue): \(head)"
+    }
+}
+
+/// Runs a cluster with an injected bug until a check detects it.
+///
+/// Unspecified settings are chosen to trigger the bug, so a few seeds do the work of hundreds.
+public enum MutationTester {
+    public static func findSeed(
+        for bug: Bug,
+        seeds: ClosedRange<UInt64>,
+        _ overrides: ScenarioGenerator.Overrides
+    ) -> MutationTestResult {
+        let overrides = overrides.tuned(for: bug)
+        var finding = MutationTestResult(bug: bug, overrides: overrides)
+        var options = SimulationOptions()
+        options.bug = bug
+        options.checksInvariants = true
+        for seed in seeds {
+            finding.seedsTried += 1
+            let report = Simulator.run(ScenarioGenerator.scenario(seed: seed, overrides), options)
+            guard let failure = report.failures.first else { continue }
+            // The failure counts only if the seed passes without the bug.
+            var control = options
+            control.bug = nil
+            let other = Simulator.run(ScenarioGenerator.scenario(seed: seed, overrides), control)
+            guard other.failures.isEmpty else { continue }
+            finding.seed = seed
+            finding.failure = failure
+            finding.operations = report.operations
+            break
+        }
+        return finding
+    }
+}
+
+extension ScenarioGenerator.Overrides {
+    /// Fills in unspecified settings with those that expose a bug.
+    func tuned(for bug: Bug) -> Self {
+        let needs = Self.requirements(of: bug)
+        var overrides = self
+        if overrides.tables == .swarm { overrides.tables = needs.tables }
+        if overrides.requests == .swarm { overrides.requests = needs.requests }
+        if overrides.faults == .swarm { overrides.faults = needs.faults }
+        if overrides.repartitions == nil { overrides.repartitions = needs.repartitions }
+        if overrides.throttles == nil { overrides.throttles = needs.throttles }
+        if overrides.archives == nil { overrides.archives = needs.archives }
+        if needs.caches { overrides.caches = true }
+        if needs.isStrong { overrides.isStrong = true }
+        if overrides.rate == nil { overrides.rate = needs.rate }
+        if overrides.stressPattern == nil { overrides.stressPattern = needs.stressPattern }
+        // The backoff must double until it exceeds the check's timeout.
+        if bug == .waitsOnlyGrow { overrides.duration = max(overrides.duration, .seconds(200)) }
+        return overrides
+    }
+
+    /// Returns the settings that expose a bug, with a low rate if client traffic is irrelevant.
+    private static func requirements(of bug: Bug) -> Self {
+        switch bug {
+        case .indexEntryLeft, .indexBackfillSkips, .localEntryLeft,
+            .expiryOfRenewed, .streamMissesRemote, .streamForgottenByLeader, .streamMissesExpiry,
+            .shardBeginsLate, .logDroppedBeforeShard, .placeBeforeFunction:
+            Self(tables: .full)
+        case .indexRecordedEarly: .indexed([.silence, .crash, .stall], rate: 100)
+        case .snapshotWithoutEntries: Self(tables: .full, faults: [.wipe])
+        case .namesakeFed, .openShardLost: Self(tables: .churn, rate: 5)
+        case .changeHalfMade: Self(tables: .churn, rate: 5).withoutFaults
+        case .namesakeConfirmed: Self(tables: .again, faults: [.silence, .stall], rate: 5)
+        case .replicaUnasked: Self(.delayedMessages, rate: 1)
+        case .endUnheard: Self(.lateCatalog, rate: 1)
+        case .liftedTakenForDone, .decidedYetRefused: Self(.lostTable, rate: 1)
+        case .logCutUnderSnapshot: Self(.rebuild)
+        case .windowNotShared: Self(.backlog)
+        case .waitsOnlyGrow: Self(.leaderless, rate: 1)
+        case .poisonKept: Self(.poison)
+        case .callWithoutLease: .indexed([.freeze])
+        case .callAfterStall: .indexed([.fullDisk], rate: 500)
+        case .scanEndsWithTable: Self(tables: .again, faults: [.stall], rate: 5)
+        case .unprocessedThoughSent, .batchPartRepeated, .scanSkipsPartition, .emptyPageEndsQuery,
+            .backwardPageLosesItem:
+            Self(requests: .wide)
+        case .insertReplaces, .updateCreates: Self(requests: .statements)
+        case .writeIgnoresMark, .commitOfAnother, .successBeforeCommits, .absentKeyUnprotected,
+            .tokenForgotten, .readMixesMoments:
+            Self(requests: .transactions)
+        case .decisionUnsaved, .recoveryDecides: .transactional([.stall, .silence])
+        case .decidedTwice: .transactional([.stall])
+        case .snapshotWithoutMarks: .transactional([.wipe])
+        case .leaseFromArrival: Self(faults: [.silence], rate: 5)
+        case .copyCountedEarly: Self(faults: [.wipe])
+        case .votesBeforeLearning, .oldCopyDroppedEarly, .demotedBeforePromoted, .nameUsedAgain:
+            Self(tables: .plain, requests: .single, faults: [.nodes, .freeze], rate: 20)
+        case .staleLeaderRegroups:
+            Self(tables: .plain, requests: .single, faults: [.nodes, .partition], rate: 5)
+        case .readWhileFilled: Self(faults: [.wipe], rate: 1_000)
+        case .tombstoneDroppedByAge:
+            Self(tables: .plain, requests: .single, faults: [.reboot, .replication])
+        case .splitForgetsMark, .tokensNotInherited:
+            Self(requests: .transactions, faults: [.stall, .crash], repartitions: true)
+        case .parentOwnsOn, .copyMissesChanges:
+            Self(tables: .plain, requests: .single, faults: [.stall], repartitions: true)
+        case .heirOvertakesIndex, .heirOvertakesTrigger:
+            Self(tables: .full, requests: .single, faults: [.stall, .partition], repartitions: true)
+        case .parentDropsBacklog: .repartitionedDuringCut
+        case .throttledWriteHappens, .throttledChangesDropped: .throttled
+        case .archiveCursorEarly, .lateLoadOverwrites: .archived(.single, .crash)
+        case .heirsForgetArchive: .archived(.single, .stall, reshapes: true)
+        case .partsCountApart, .watermarkPassesMarks: .archived(.transactions, .stall)
+        case .cacheFillOverwritesWrite, .cacheLastAnswerWins, .cacheStoresRefusedWrite,
+            .cacheHitRenews, .cacheAnswersStrongReads:
+            Self.cached.withoutFaults
+        case .cacheMissesGap: .cached
+        case .strongReadStaysLocal, .readJoinsSentFence: Self.strong([]).withoutFaults
+        case .voteLeavesUnrecorded, .resubmittedTooSoon: .strong([.slow, .regionCut])
+        case .sharedEntryAppliedTwice: .strong([.crash])
+        case .stampFromLeadersClock: .strong([.regionClock], .wide)
+        case .catalogDissolvesAlone: .strong(nil)
+        case .tieByArrival, .tombstoneDropped, .stampFromWallClock, .clockKeepsAhead,
+            .backfillOverwrites, .snapshotWithoutStamps, .replicatorSkips, .gapIgnored,
+            .cursorBeforeCommit, .logDroppedBeforeCursor, .conditionOnStaleCopy, .readWithoutLease,
+            .readAfterDemotion, .retryAppliedTwice, .acknowledgedBeforeCommit, .refusedBeforeCommit,
+            .staleMapAccepted, .voteNotPersisted, .shorterLogElected, .logCutPastMatch,
+            .batchHalfApplied, .segmentDroppedUnflushed, .factsLeftBehind, .movedEntriesLost,
+            .acknowledgedBeforeSync, .newSegmentUnsynced:
+            Self(tables: .swarm)
+        }
+    }
+
+    private static func indexed(_ faults: [FaultKind], rate: UInt64? = nil) -> Self {
+        Self(tables: .full, requests: .single, faults: faults, rate: rate)
+    }
+
+    private static func transactional(_ faults: [FaultKind]) -> Self {
+        Self(requests: .transactions, faults: faults)
+    }
+
+    private static var throttled: Self {
+        var overrides = Self(tables: .plain, requests: .single, faults: [.replication])
+        overrides.throttles = true
+        return overrides
+    }
+
+    private static var repartitionedDuringCut: Self {
+        Self(tables: .plain, requests: .single, faults: [.regionCut, .replication], repartitions: true)
+    }
+
+    private static var cached: Self {
+        var overrides = Self(tables: .plain, requests: .single, faults: [.cache], rate: 100)
+        overrides.caches = true
+        return overrides
+    }
+
+    private static func strong(_ faults: [FaultKind]?, _ requests: ScenarioGenerator.Requests = .single) -> Self
+    {
+        var overrides = Self(tables: .plain, requests: requests, faults: faults, rate: 40)
+        overrides.isStrong = true
+        return overrides
+    }
+
+    private static func archived(
+        _ requests: ScenarioGenerator.Requests,
+        _ fault: FaultKind,
+        reshapes: Bool? = nil
+    ) -> Self {
+        var overrides = Self(tables: .plain, requests: requests, faults: [fault], rate: 20)
+        overrides.repartitions = reshapes
+        overrides.archives = true
+        return overrides
+    }
+
+    private var withoutFaults: Self {
+        var overrides = self
+        overrides.faults = .none
+        return overrides
+    }
+
+    /// Selects a scripted situation with the simplest workload and no random faults.
+    private init(_ stressPattern: StressPattern, rate: UInt64? = nil) {
+        self.init(tables: .plain, requests: .single, rate: rate)
+        self.faults = .none
+        self.stressPattern = stressPattern
+    }
+
+    private init(
+        tables: ScenarioGenerator.Tables = .swarm,
+        requests: ScenarioGenerator.Requests = .swarm,
+        faults: [FaultKind]? = nil,
+        rate: UInt64? = nil,
+        repartitions: Bool? = nil
+    ) {
+        self.init()
+        self.repartitions = repartitions
+        self.tables = tables
+        self.requests = requests
+        self.faults = faults.map { .kinds($0) } ?? .swarm
+        self.rate = rate
+    }
+}

@@ -1,0 +1,113 @@
+import Placement
+import Primitives
+
+/// Generates membership changes, and faults timed to hit them.
+extension ScenarioGenerator {
+    /// Adds node changes to one seed in four whose cluster and faults are random.
+    static func addNodeChanges(_ scenario: inout Scenario, _ given: Overrides) {
+        var swarm = ScenarioGenerator(seed: scenario.seed ^ 0x41_4E67)
+        let kinds: [FaultKind]
+        switch given.faults {
+        case .none: return
+        case .kinds(let requested):
+            guard requested.contains(.nodes) else { return }
+            kinds = requested
+        case .swarm:
+            guard swarm.random.chance(1, outOf: 4), given.plan == nil else { return }
+            let wild: [FaultKind] = given.isWild ? [.ambush] : []
+            kinds = ([.crash, .freeze, .partition, .silence, .wipe] + wild).filter { _ in
+                swarm.random.chance(1, outOf: 2)
+            }
+        }
+        let region = swarm.region(scenario.plan)
+        var members = scenario.plan.nodes(in: region)
+        let gap = swarm.logUniform(.milliseconds(500), .seconds(15))
+        var at = swarm.random.below(min(gap, scenario.duration / 2 + 1))
+        for _ in 0..<Self.changesMax where at < scenario.duration {
+            let change = swarm.randomNodeChange(in: &scenario.plan, region: region, members: members)
+            // Sometimes the operator cancels a removal.
+            let isBrief = change.end == .drained && swarm.random.chance(1, outOf: 4)
+            let lasts = isBrief ? swarm.logUniform(.milliseconds(100), .seconds(2)) : 0
+            scenario.faults.append(PlannedFault(at: at, lasts: lasts, fault: .nodes(change)))
+            members += change.adding
+            scenario.faults += swarm.faultsDuringChange(at: at, change: change, members: members, kinds: kinds, region: region)
+                .filter { $0.at < scenario.duration }
+            members.removeAll(where: change.removing.contains)
+            at += 1 + swarm.random.below(2 * gap)
+        }
+    }
+
+    private static let changesMax = 6
+    /// The maximum size of a region, because simulation cost grows with each pair of nodes.
+    private static let membersMax = 7
+
+    private mutating func randomNodeChange(
+        in plan: inout ClusterPlan,
+        region: Int,
+        members: [Int]
+    ) -> NodeChange {
+        let layout = plan.layout
+        func spare(for node: Int, _ random: inout SplitMix64) -> ClusterPlan.Spare {
+            let member = layout.members[node]
+            let ringName = random.chance(1, outOf: 2) ? member.ringName : nil
+            return .init(region: region, zone: member.zone, ringName: ringName)
+        }
+        let ring = members.map { layout.members[$0].ringMember }
+        let removable = members.filter { node in
+            let others = ring.filter { Int($0.node.index) != node }
+            return NodeRemovalRejection(from: ring, to: others, replicationFactor: plan.replicationFactor)
+                == nil
+        }
+        let end = self.one(of: [NodeChange.RemovalMode.drained, .drained, .drained, .dead, .gone])
+        switch self.random.below(8) {
+        case 0...2 where !removable.isEmpty:
+            // Prefer removing the newest node, so that partitions move back to their old nodes.
+            let node = self.random.chance(1, outOf: 2) ? removable.last! : self.one(of: removable)
+            return NodeChange(removing: [node], end: end)
+        case 0...4 where members.count < Self.membersMax:
+            let count = min(self.one(of: [1, 1, 2, 3]), Self.membersMax - members.count)
+            let zones = (0..<count).map { _ in self.one(of: ["a", "b", "c", "a", "b", "c", "d"]) }
+            return NodeChange(adding: zones.map { plan.add(.init(region: region, zone: $0)) })
+        case 7 where members.count <= 3:
+            let adding = members.map { plan.add(spare(for: $0, &self.random)) }
+            return NodeChange(adding: adding, removing: members)
+        default:
+            let node = self.one(of: members)
+            let adding = plan.add(spare(for: node, &self.random))
+            return NodeChange(adding: [adding], removing: [node], end: end)
+        }
+    }
+
+    /// Returns faults just after a change, since randomly timed ones would rarely hit a short move.
+    private mutating func faultsDuringChange(
+        at: Nanoseconds,
+        change: NodeChange,
+        members: [Int],
+        kinds: [FaultKind],
+        region: Int
+    ) -> [PlannedFault] {
+        var planned: [PlannedFault] = []
+        for kind in kinds where self.random.chance(1, outOf: 2) {
+            let isAimed = self.random.chance(1, outOf: 2)
+            let node = self.one(of: isAimed ? change.adding + change.removing : members)
+            // The first leads the catalog, unless something has happened to it.
+            let other = self.one(of: [members[0], self.one(of: members)])
+            let fault: Fault
+            switch kind {
+            case .crash: fault = .crash(node: node)
+            case .freeze: fault = .freeze(node: node)
+            case .wipe: fault = .wipe(node: node)
+            case .ambush: fault = .ambush(region: region)
+            case .partition where other != node: fault = .cut(from: other, to: node)
+            case .partition: fault = .isolate(node: node, inbound: true, outbound: true)
+            case .silence: fault = .silence(node: node, inbound: true, outbound: other != node)
+            default: continue
+            }
+            // Some faults outlast the timeout for a new node.
+            let lasts = self.logUniform(.milliseconds(200), .seconds(12))
+            let delay = self.random.below(self.one(of: [.milliseconds(100), .milliseconds(1_200)]))
+            planned.append(PlannedFault(at: at + delay, lasts: lasts, fault: fault))
+        }
+        return planned
+    }
+}

@@ -1,0 +1,173 @@
+import NodeCore
+import Placement
+import Primitives
+
+/// Tracks a simulated cluster's members, and adds and removes nodes as an operator would.
+///
+/// Like the supervisor, it sends each change as a new layout and stops a node once it is drained.
+/// Unlike the supervisor, it updates some nodes late and starts new ones at once.
+final class SimulatedMembership {
+    /// The current layout, without spares that were never added.
+    @exclusivity(unchecked) private(set) var layout: ClusterLayout
+    /// A cache of the listed machines by region, cleared when a member's state changes.
+    @exclusivity(unchecked) private var listed: [[Machine]] = []
+    /// For each node, the layout version that its process has, and the one that last changed its
+    /// state.
+    private var known: [UInt64]
+    private var changedAt: [UInt64]
+    private var addedAt: [Int: UInt64] = [:]
+    /// The groups of each region when it was changed last.
+    private(set) var groupsAtChange: [Int: [PartitionID]] = [:]
+    /// The nodes that are permanently stopped.
+    private var dead: Set<Int> = []
+    private var random: SplitMix64
+    private unowned let world: World
+
+    init(_ world: World, seed: UInt64) {
+        self.world = world
+        self.layout = world.layout
+        self.layout.members.removeLast(world.plan.spares.count)
+        self.known = world.layout.members.map { _ in 0 }
+        self.changedAt = self.known
+        self.random = SplitMix64(seed: seed ^ 0xCE45_05)
+    }
+
+    private func memberState(of node: Int) -> ClusterLayout.DesiredState? {
+        node < self.layout.members.count ? self.layout.members[node].state : nil
+    }
+
+    /// Whether the node was added and has not been removed.
+    func isListed(_ node: Int) -> Bool { (self.memberState(of: node) ?? .gone) != .gone }
+
+    /// Returns the listed machines of a region.
+    func machines(in region: Int) -> [Machine] {
+        if self.listed.isEmpty {
+            self.listed = self.world.plan.regions.map { _ in [] }
+            for machine in self.world.machines where self.isListed(machine.index) {
+                self.listed[Int(machine.region.rank)].append(machine)
+            }
+        }
+        return self.listed.indices.contains(region) ? self.listed[region] : []
+    }
+
+    func isLeaving(_ node: Int) -> Bool { self.memberState(of: node) == .leaving }
+
+    /// Whether the node's disk will never be read again.
+    func isDead(_ node: Int) -> Bool { self.dead.contains(node) }
+
+    /// Whether a node's layout includes another node, since hosts reject unknown peers.
+    func knows(_ node: Int, of other: Int) -> Bool {
+        self.world.layout.members[other].isInitialMember
+            || self.known[node] >= self.addedAt[other, default: .max]
+    }
+
+    /// The layout for a process that starts.
+    func layoutAtStart(of node: Int) -> ClusterLayout {
+        self.known[node] = self.layout.version
+        return self.layout
+    }
+
+    // MARK: Changes
+
+    /// Whether an operator would make the change now, counting the disks in `lost` as gone.
+    func allows(_ change: NodeChange, lost: [Int]) -> Bool {
+        guard let first = (change.adding + change.removing).first,
+            change.adding.allSatisfy({ self.memberState(of: $0) == nil }),
+            change.removing.allSatisfy({ self.memberState(of: $0) == .member })
+        else { return false }
+        let region = self.world.regionOfNode[first]
+        let before = self.layout.ring(of: RegionID(UInt8(region))).members
+        let after =
+            before.filter { !change.removing.contains(Int($0.node.index)) }
+            + change.adding.map { self.world.layout.members[$0].ringMember }
+        let copies = self.world.plan.replicationFactor
+        guard NodeRemovalRejection(from: before, to: after, replicationFactor: copies) == nil else {
+            return false
+        }
+        guard change.end != .drained, !change.removing.isEmpty else { return true }
+        // Safety cannot be determined for a partition whose only copy is on a node that is down.
+        return (copies > 1 || change.removing.allSatisfy { self.world.machines[$0].isAlive })
+            && self.world.survives(losing: change.removing + lost, in: region)
+    }
+
+    func begin(_ change: NodeChange) {
+        self.layout.version += 1
+        for node in change.adding.sorted() {
+            // Node ids are positions, so skipped spares are marked as gone.
+            while self.layout.members.count <= node {
+                self.layout.members.append(self.world.layout.members[self.layout.members.count])
+                self.layout.members[self.layout.members.count - 1].state = .gone
+            }
+            self.setState(of: node, to: .member)
+            self.addedAt[node] = self.layout.version
+        }
+        for node in change.removing {
+            self.setState(of: node, to: change.end == .gone ? .gone : .leaving)
+            if change.end != .drained { self.stopPermanently(node) }
+        }
+        self.distributeLayout(skippingOneIn: 3)
+        for node in change.adding { self.world.startSpare(self.world.machines[node]) }
+    }
+
+    /// Cancels the removal of those nodes that are still alive.
+    func cancel(_ change: NodeChange) {
+        let nodes = change.removing.filter { self.isLeaving($0) && !self.isDead($0) }
+        guard !nodes.isEmpty else { return }
+        self.layout.version += 1
+        for node in nodes { self.setState(of: node, to: .member) }
+        self.distributeLayout(skippingOneIn: 3)
+    }
+
+    /// Removes drained nodes from the layout, and sends it to nodes that lack it.
+    func reconcile() {
+        guard self.layout.version > 0 else { return }
+        for node in self.layout.members.indices where self.isLeaving(node) && self.isDrained(node) {
+            if let text = self.world.strayRecordsViolation(on: self.world.machines[node]) {
+                self.world.rejections.append(text)
+            }
+            self.stopPermanently(node)
+            self.layout.version += 1
+            self.setState(of: node, to: .gone)
+        }
+        self.distributeLayout(skippingOneIn: 2)
+    }
+
+    private func isDrained(_ node: Int) -> Bool {
+        let machine = self.world.machines[node]
+        let witnesses =
+            machine.isAlive ? [machine] : self.world.machines(in: self.world.regionOfNode[node])
+        return witnesses.contains { witness in
+            guard witness.isRunnable, !witness.isSuspended,
+                let status = witness.process?.loop.node.ringStatus(now: self.world.uptime),
+                status.adoptedVersion >= self.changedAt[node]
+            else { return false }
+            guard witness !== machine else { return status.mayStop }
+            return status.members.contains { $0.node == machine.id && $0.phase == .drained }
+        }
+    }
+
+    private func setState(of node: Int, to state: ClusterLayout.DesiredState) {
+        self.layout.members[node].state = state
+        self.listed = []
+        self.changedAt[node] = self.layout.version
+        let region = self.world.regionOfNode[node]
+        self.groupsAtChange[region] = self.world.groups(in: region)
+    }
+
+    private func stopPermanently(_ node: Int) {
+        guard self.dead.insert(node).inserted else { return }
+        let machine = self.world.machines[node]
+        machine.downReasons += 1
+        self.world.kill(machine)
+    }
+
+    /// Sends the latest layout to running processes, randomly skipping some.
+    private func distributeLayout(skippingOneIn oneOf: UInt64) {
+        for machine in self.world.machines
+        where machine.isAlive && self.known[machine.index] < self.layout.version {
+            guard !self.random.chance(1, outOf: oneOf) else { continue }
+            self.known[machine.index] = self.layout.version
+            self.world.enqueue(.layout(self.layout), to: machine)
+        }
+    }
+}

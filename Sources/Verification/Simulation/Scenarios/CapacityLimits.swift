@@ -1,0 +1,35 @@
+import NodeCore
+import Primitives
+
+extension ScenarioGenerator {
+    /// Limits capacity for one seed in five, unless overridden.
+    ///
+    /// The limit is below the clients' rate, or just low enough to throttle hot keys and
+    /// replication.
+    static func capacity(_ scenario: Scenario, _ given: Overrides) -> CapacityScale? {
+        var swarm = ScenarioGenerator(seed: scenario.seed ^ 0xCA9A_C177)
+        let isDrawn = swarm.random.chance(1, outOf: 5) && given.faults == .swarm
+        guard given.throttles ?? isDrawn else { return nil }
+        // A new table on demand takes 4,000 writes a second: one is 250 millionths of that.
+        let millionths = min(scenario.workload.rate, 10_000) * swarm.one(of: [60, 250, 1_000])
+        let range = CapacityScale.millionthsRange
+        return CapacityScale(
+            millionths: min(max(UInt32(millionths), range.lowerBound), range.upperBound)
+        )
+    }
+}
+
+extension World {
+    /// Sets the capacity of current and future nodes, as `atoll cluster apply` does.
+    func set(capacity: CapacityScale?) {
+        self.adjust = { [adjust = self.adjust] in
+            adjust(&$0)
+            $0.capacity = capacity
+        }
+        for machine in self.machines {
+            guard var settings = machine.process?.loop.node.settings else { continue }
+            settings.capacity = capacity
+            self.enqueue(.settings(settings), to: machine)
+        }
+    }
+}

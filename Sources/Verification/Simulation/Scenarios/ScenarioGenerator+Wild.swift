@@ -1,0 +1,86 @@
+import Primitives
+
+/// Generates wild seeds, which use the full range of sizes instead of only those that run quickly.
+extension ScenarioGenerator {
+    mutating func wildPlan() -> ClusterPlan {
+        let regions = self.one(of: [1, 2, 2, 2, 3, 3, 4, 6, 10])
+        let nodes = self.one(of: regions > 4 ? [1, 1, 3] : [1, 2, 3, 3, 4, 5, 7])
+        var plan = self.plan(regions: regions, nodes: nodes)
+        plan.replicationFactor = min(nodes, self.one(of: [1, 2, 3, 3, 3, 4, 5, 7]))
+        plan.partitionsPerTable = self.one(of: [1, 2, 3, 4, 7, 16])
+        if self.random.chance(1, outOf: 4) {
+            let delay = self.logUniform(.milliseconds(10), .seconds(3))
+            plan.replicationDelay = ReplicationDelay(delay: delay, jitter: self.random.below(delay))
+        }
+        return plan
+    }
+
+    /// Many requests, many keys or large items, and the faults that other seeds lack.
+    mutating func addExtremes(_ scenario: inout Scenario, _ given: Overrides) {
+        switch self.random.below(4) {
+        case 0:
+            scenario.workload.rate = given.rate ?? self.logUniform(400, 1_000)
+            scenario.workload.clientsPerRegion = 64
+        case 1: scenario.workload.keys = Int(self.logUniform(100, 3_000))
+        case 2 where given.rate == nil:
+            // A few such items fill an entry, a batch or a page, and slow links would never catch
+            // up. An item and its local index entry share one size limit.
+            let largest: UInt64 = scenario.workload.table.hasLocals ? 190_000 : 390_000
+            scenario.workload.padding = Int(self.logUniform(50_000, largest))
+            scenario.workload.rate = self.logUniform(2, 12)
+            scenario.plan.removeBandwidthLimits()
+        default: break
+        }
+        guard given.faults == .swarm else { return }
+        for kind in FaultKind.wild where self.random.chance(1, outOf: 2) {
+            let faults = self.faults([kind], scenario)
+            // Thin out faults that affect all nodes, or they would leave no time for anything else.
+            let every = kind == .ambush ? 1 : faults.count / 4 + 1
+            scenario.faults += stride(from: 0, to: faults.count, by: every).map { faults[$0] }
+        }
+    }
+
+    /// Pauses replication around half of the reboots, so that a backlog spans the reboot.
+    mutating func holdChangesOverReboots(_ scenario: inout Scenario, _ faults: Faults) {
+        if case .kinds(let kinds) = faults, !kinds.contains(.replication) { return }
+        for reboot in scenario.faults where reboot.fault.kind == .reboot {
+            guard let (from, to) = self.regionPair(scenario.plan), self.random.chance(1, outOf: 2)
+            else { continue }
+            let before = min(reboot.at, self.logUniform(.milliseconds(500), .seconds(5)))
+            scenario.faults.append(
+                PlannedFault(
+                    at: reboot.at - before,
+                    lasts: before + reboot.lasts + self.logUniform(.seconds(1), .seconds(3)),
+                    fault: .pauseReplication(from: from, to: to)
+                )
+            )
+        }
+    }
+
+    /// Returns up to a day, or in one case of three up to three days, to exceed one-day retention.
+    mutating func offlineDuration() -> Nanoseconds {
+        let day = Nanoseconds.seconds(24 * 3_600)
+        return self.random.chance(1, outOf: 3)
+            ? self.logUniform(day, 3 * day) : self.logUniform(.seconds(1), day)
+    }
+
+    /// Returns an uptime between a second and ten weeks.
+    mutating func uptime() -> Nanoseconds { self.logUniform(.seconds(1), .seconds(70 * 24 * 3_600)) }
+}
+
+extension Scenario {
+    /// Makes sleeps and reboots compatible with the rest of the scenario.
+    mutating func adjustSleepsAndReboots() {
+        let reboots = self.faults.count { $0.fault.kind == .reboot }
+        // A long initial uptime lets the monotonic clock jump far back.
+        if reboots > 0 { self.plan.uptime = .seconds(7 * 24 * 3_600) }
+        // Tellers retry with idempotency tokens, which are valid for only ten minutes.
+        guard self.bank != nil else { return }
+        for index in self.faults.indices {
+            guard case .reboot(let away, let uptime) = self.faults[index].fault else { continue }
+            let fitting = min(away, .seconds(240) / UInt64(reboots))
+            self.faults[index].fault = .reboot(away: fitting, uptime: uptime)
+        }
+        if reboots > 0 { self.faults.removeAll { $0.fault.kind == .sleep } }
+    }
+}

@@ -1,0 +1,167 @@
+import Primitives
+
+/// A combination of sizes and faults that independent random draws rarely produce.
+///
+/// Each one is known to expose bugs. A seed is biased toward its pattern but keeps its other draws,
+/// so that it finds related bugs too.
+public enum StressPattern: String, CaseIterable, Sendable {
+    /// Disks are lost while much is written, and zones are far apart.
+    case rebuild = "refill"
+    /// Single links in a region are cut for long, while a table is repeatedly created and deleted.
+    case lateCatalog = "late-catalog"
+    /// Single links between regions delay messages for longer than a table exists.
+    case delayedMessages = "late-word"
+    /// Transactions write to a repeatedly deleted table and to a permanent one.
+    case lostTable = "lost-table"
+    /// Changes of many partitions pile up for another region.
+    case backlog
+    /// A region has no majority for most of the run, and others go on sending.
+    case leaderless
+    /// Some changes make their function fail every time.
+    case poison
+    /// A tagged mapping filters on metadata, and discards failed batches to a destination.
+    case filters
+    /// A Kinesis destination rejects some changes and large batches, and the stream has a policy.
+    case kinesis
+
+    /// The patterns that wild seeds draw; adding one would change every such seed.
+    static let drawn = Self.allCases.filter { $0 != .filters && $0 != .kinesis }
+
+    /// Whether the pattern needs a second region.
+    var isGlobal: Bool { self == .delayedMessages || self == .backlog || self == .leaderless }
+
+    /// Returns what the cluster lacks for this pattern, if anything.
+    public func missingRequirement(in plan: ClusterPlan) -> String? {
+        if self.isGlobal, plan.regions.count < 2 { return "a second region" }
+        let isAmongNodes = self == .rebuild || self == .lateCatalog || self == .leaderless
+        let isAlone = plan.regions.indices.contains { plan.nodes(in: $0).count < 2 }
+        return isAmongNodes && isAlone ? "several nodes in each region" : nil
+    }
+}
+
+extension ScenarioGenerator {
+    /// Picks a pattern for one wild seed in three, unless overridden.
+    mutating func stressPattern(_ given: Overrides) -> StressPattern? {
+        let isFree = given.faults == .swarm && given.tables == .swarm && given.plan == nil
+        let isDrawn = self.random.chance(1, outOf: 3) && given.isWild && isFree && !given.isStrong
+        return given.stressPattern ?? (isDrawn ? self.one(of: StressPattern.drawn) : nil)
+    }
+
+    /// Regions of three nodes: a majority is lost with two, and each has a copy of everything.
+    mutating func plan(for situation: StressPattern) -> ClusterPlan {
+        self.plan(regions: self.one(of: situation.isGlobal ? [2, 2, 3] : [1, 1, 2]), nodes: 3)
+    }
+
+    mutating func bias(_ scenario: inout Scenario, toward situation: StressPattern, _ given: Overrides) {
+        switch situation {
+        case .rebuild: self.biasTowardRebuilds(&scenario, given)
+        case .lateCatalog, .delayedMessages, .lostTable: self.biasTowardChurn(&scenario, situation)
+        case .backlog:
+            scenario.plan.partitionsPerTable = 16
+            scenario.logRetained = 20 + self.random.below(400)
+            scenario.workload.padding = Int(self.logUniform(1_000, 4_000))
+            self.addRecurringFaults(to: &scenario, shortest: .seconds(1), longest: .seconds(5)) { swarm, plan in
+                swarm.regionPair(plan).map { .pauseReplication(from: $0.0, to: $0.1) }
+            }
+        case .leaderless:
+            let region = self.region(scenario.plan)
+            let nodes = scenario.plan.nodes(in: region)
+            let at = self.random.below(scenario.duration / 8)
+            // Keep the streams open, because a reconnection would prompt senders to retry.
+            for from in nodes {
+                scenario.faults += nodes.filter { $0 != from }.map {
+                    .init(at: at, lasts: scenario.duration - at, fault: .stall(from: from, to: $0))
+                }
+            }
+        case .poison:
+            scenario.workload.table.stream = .init(
+                hasOldImages: self.random.chance(2, outOf: 3),
+                shardAge: self.logUniform(.seconds(1), .seconds(5)),
+                keptFor: self.logUniform(.seconds(2), .seconds(10))
+            )
+            scenario.workload.table.stream?.poisonsOneOf = self.logUniform(20, 1_000)
+            // A shard that was closed by a clock a week ahead is kept, with its poison, for a week.
+            scenario.faults.removeAll { $0.fault.kind == .regionClock }
+        case .filters:
+            let age = self.logUniform(.seconds(1), .seconds(5))
+            scenario.workload.table.stream = .init(hasOldImages: true, shardAge: age, keptFor: nil)
+            scenario.workload.table.stream?.isFiltered = true
+        case .kinesis:
+            scenario.workload.table.stream = .init(
+                hasOldImages: true,
+                shardAge: self.logUniform(.seconds(1), .seconds(5)),
+                keptFor: nil
+            )
+            scenario.workload.table.stream?.kinesisRejectsOneOf = self.logUniform(5, 100)
+        }
+    }
+
+    private mutating func biasTowardRebuilds(_ scenario: inout Scenario, _ given: Overrides) {
+        scenario.plan.partitionsPerTable = 1
+        self.increaseZoneLatency(&scenario.plan)
+        scenario.plan.removeBandwidthLimits()
+        scenario.logRetained = 20
+        scenario.workload.rate = given.rate ?? 400
+        scenario.workload.clientsPerRegion = 64
+        scenario.workload.keys = 400
+        scenario.workload.hotPercent = 0
+        scenario.workload.padding = 4_000
+        scenario.workload.mix.put += 100
+        self.addRecurringFaults(to: &scenario, shortest: .seconds(2), longest: .seconds(8)) { swarm, plan in
+            .wipe(node: swarm.node(plan))
+        }
+    }
+
+    private mutating func biasTowardChurn(_ scenario: inout Scenario, _ situation: StressPattern) {
+        scenario.plan.partitionsPerTable = situation == .delayedMessages ? 1 : 4
+        scenario.churn = self.churn(.again)
+        scenario.churn?.operatorsPerRegion = situation == .delayedMessages ? 2 : 4
+        if situation == .lostTable {
+            // Whenever a link stalls, some transaction is about to be decided.
+            scenario.churn?.operatorsPerRegion = 16
+            scenario.churn?.keepsReceipts = true
+            self.increaseZoneLatency(&scenario.plan)
+        }
+        // Stall several of the many links between regions at a time.
+        for _ in 0..<(situation == .delayedMessages ? 4 : 1) {
+            // Some faults outlast the timeout of a node that has forwarded work.
+            let longest = Nanoseconds.seconds(situation == .lostTable ? 8 : 5)
+            self.addRecurringFaults(to: &scenario, shortest: .seconds(2), longest: longest) { swarm, plan in
+                let from = swarm.node(plan)
+                let others = plan.regionOfNode.indices.filter {
+                    $0 != from
+                        && (plan.regionOfNode[$0] != plan.regionOfNode[from])
+                            == (situation == .delayedMessages)
+                }
+                guard !others.isEmpty else { return nil }
+                let to = swarm.one(of: others)
+                return situation == .lateCatalog
+                    ? .cut(from: from, to: to) : .stall(from: from, to: to)
+            }
+        }
+    }
+
+    /// Makes round trips within a region slow enough for faults to interrupt them.
+    private mutating func increaseZoneLatency(_ plan: inout ClusterPlan) {
+        for region in plan.links.indices {
+            plan.links[region][region].latency = self.logUniform(.milliseconds(10), .milliseconds(30))
+        }
+    }
+
+    /// Adds consecutive faults with durations in the given range, separated by shorter pauses.
+    private mutating func addRecurringFaults(
+        to scenario: inout Scenario,
+        shortest: Nanoseconds,
+        longest: Nanoseconds,
+        _ draw: (inout ScenarioGenerator, ClusterPlan) -> Fault?
+    ) {
+        var at = self.random.below(shortest)
+        while at < scenario.duration, scenario.faults.count < 4_000 {
+            let lasts = self.logUniform(shortest, longest)
+            if let fault = draw(&self, scenario.plan) {
+                scenario.faults.append(PlannedFault(at: at, lasts: lasts, fault: fault))
+            }
+            at += lasts + self.random.below(shortest)
+        }
+    }
+}

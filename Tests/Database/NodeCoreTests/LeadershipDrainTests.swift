@@ -1,0 +1,64 @@
+import NodeCore
+import Primitives
+import Simulation
+import Testing
+
+@Suite("A node that is relieved") struct LeadershipDrainTests {
+    private func leads(_ node: Int, _ cluster: Cluster) -> Int {
+        cluster.machines[node].process?.loop.node.transferableCount ?? 0
+    }
+
+    private func relieve(_ node: Int, for span: Nanoseconds, _ cluster: Cluster) {
+        let event = Event.drain(NodeID(UInt16(node)), until: cluster.now + span)
+        for told in cluster.machines.indices { cluster.deliver(event, to: told) }
+    }
+
+    @Test("leads nothing, and its end fails no write", arguments: 0..<3)
+    func stopsUnnoticed(node: Int) {
+        var plan = Cluster.Plan(seed: UInt64(node + 1))
+        plan.partitionsPerTable = 8
+        let cluster = Cluster.withTable("music", plan)
+        let others = (0..<3).filter { $0 != node }
+        let clients = (0..<8).map { CounterClients(cluster, "music", "key-\($0)", targets: others) }
+        for client in clients { client.start(writers: 1, readers: 0) }
+        #expect(self.leads(node, cluster) > 0)
+        self.relieve(node, for: .seconds(60), cluster)
+        // Well before a hand-over is given up.
+        #expect(cluster.run(within: .milliseconds(200)) { self.leads(node, cluster) == 0 } != nil)
+        cluster.crash(node)
+        let before = clients.map(\.acknowledged)
+        // Less than a lease: nobody waits for an election.
+        cluster.run(for: .milliseconds(200))
+        #expect(zip(clients, before).allSatisfy { $0.acknowledged > $1 })
+        #expect(clients.map(\.unknown) == clients.map { _ in 0 })
+        #expect(cluster.violations == [])
+    }
+
+    @Test("is not asked who leads by those that have no copy", arguments: 0..<5)
+    func notAsked(node: Int) {
+        var plan = Cluster.Plan(seed: 1)
+        plan.nodesPerRegion = 5
+        let cluster = Cluster.withTable("music", plan)
+        let others = (0..<5).filter { $0 != node }
+        let clients = (0..<32).map {
+            CounterClients(cluster, "music", "key-\($0)", targets: others)
+        }
+        self.relieve(node, for: .seconds(60), cluster)
+        #expect(cluster.run(within: .seconds(1)) { self.leads(node, cluster) == 0 } != nil)
+        for client in clients { client.start(writers: 1, readers: 0) }
+        cluster.run(for: .milliseconds(20))
+        cluster.crash(node)
+        cluster.run(for: .milliseconds(20))
+        #expect(clients.map(\.unknown) == clients.map { _ in 0 })
+        #expect(clients.contains { $0.acknowledged > 0 })
+    }
+
+    @Test("is given nothing back until that has ended by itself") func ends() {
+        let cluster = Cluster.withTable("music", Cluster.Plan(seed: 1))
+        self.relieve(0, for: .seconds(10), cluster)
+        cluster.run(for: .seconds(1))
+        #expect(cluster.run(within: .seconds(8)) { self.leads(0, cluster) > 0 } == nil)
+        #expect(cluster.run(within: .seconds(5)) { self.leads(0, cluster) > 0 } != nil)
+        #expect(cluster.violations == [])
+    }
+}

@@ -1,0 +1,115 @@
+import DataModel
+import GlobalReplication
+import PartitionStore
+import Primitives
+import TestSupport
+import Testing
+
+@Suite("Parents and heirs") struct RepartitionTests {
+    private static let halves = KeyRange.splitEvenly(2)
+
+    /// A parent that has begun to hand over at its last entry.
+    private func parent(id: UInt64 = 1, range: KeyRange = .whole) throws -> Rig {
+        var rig = Rig(id: id, isGlobal: false, range: range)
+        for number in 0..<12 where range.contains(Rig.key("k\(number)", 1).bytes) {
+            try rig.run(Rig.put("k\(number)", 1, number))
+        }
+        rig.append(rig.partition.proposal(.began(PartitionID(8), catalog: 5)))
+        try rig.settle()
+        return rig
+    }
+
+    private func copy(of rig: Rig) throws -> [TransferBatch] {
+        var parts: [TransferBatch] = []
+        var position: CopyPosition? = CopyPosition()
+        while let from = position {
+            let part = try rig.partition.nextCopyChunk(from: from, bytesMax: .max, recordsMax: 5, rig.store)
+            parts.append(part.transferBatch)
+            position = part.next
+        }
+        return parts
+    }
+
+    /// Closes a parent; returns all that changed since it began.
+    private func close(_ rig: inout Rig) throws -> TransferBatch {
+        let start = try #require(rig.partition.transfer?.start)
+        rig.append(try #require(rig.partition.closingProposal(cursor: start, rig.clocks)))
+        try rig.settle()
+        var collector = TransferCollector(rig.partition.id, after: start, bytesMax: .max)
+        for index in Int(start)..<rig.log.count {
+            try collector.collect(rig.log[index], at: UInt64(index + 1))
+        }
+        return rig.partition.transferBatch(from: collector)
+    }
+
+    private func give(_ bequests: [TransferBatch], to child: inout Rig) throws {
+        for transferBatch in bequests {
+            let share = transferBatch.restricted(to: child.partition.range)
+            if case .proposal(let proposal) = try child.partition.evaluate(share, child.store) {
+                child.append(proposal)
+            }
+            try child.settle()
+        }
+    }
+
+    @Test("heirs have what their parent had at the end, whatever is repeated late")
+    func split() throws {
+        var parent = try self.parent()
+        let copy = try self.copy(of: parent)
+        try parent.run(Rig.put("k1", 1, 100))
+        try parent.run(Rig.delete("k2", 1))
+        let rest = try self.close(&parent)
+        var records: [ItemKey: ItemRecord] = [:]
+        var logs: [[UInt8]] = parent.log.filter { $0.first != parent.log[0].first }
+        for (place, range) in Self.halves.enumerated() {
+            var child = Rig(id: 8 + UInt64(place), range: range, isChild: true)
+            try self.give(copy, to: &child)
+            try child.restart()
+            #expect(child.partition.stage == .inheriting)
+            try self.give([rest] + copy, to: &child)
+            try child.restart()
+            #expect(child.partition.stage == .open)
+            #expect(child.partition.newest == parent.partition.newest)
+            #expect(try child.partition.violations(child.store) == [])
+            records.merge(try child.records()) { one, _ in one }
+            logs += child.log
+        }
+        #expect(try records == parent.records() && records.count == 11)
+        #expect(try GoldenBytes("succession").differences(logs, from: Formats.own.written) == [])
+    }
+
+    @Test("the heir of a merge opens when both parents have closed") func merge() throws {
+        var child = Rig(id: 8, isChild: true)
+        for (place, range) in Self.halves.enumerated() {
+            #expect(child.partition.stage == .inheriting)
+            var parent = try self.parent(id: 1 + UInt64(place), range: range)
+            try self.give(try self.copy(of: parent) + [try self.close(&parent)], to: &child)
+        }
+        #expect(child.partition.stage == .open && child.partition.itemCount == 12)
+    }
+
+    @Test("a closed partition takes no write, also after a restart") func closed() throws {
+        var parent = try self.parent()
+        _ = try self.close(&parent)
+        try parent.restart()
+        let write = Rig.put("k1", 1, 100)
+        let decided = try parent.partition.evaluate(write, &parent.clocks, parent.store)
+        guard case .proposal(let proposal, _) = decided else { throw StoreError.io("no proposal") }
+        #expect(!parent.partition.admits(proposal))
+    }
+
+    @Test("a partition with a mark does not close") func marked() throws {
+        var parent = try self.parent()
+        let share = TransactionShare(
+            TransactionTag(TransactionID(time: 5, number: 1), writes: 2),
+            home: PartitionID(2),
+            token: nil,
+            isSinglePartition: false,
+            actions: [Rig.put("k1", 1, 100)]
+        )
+        let decided = try parent.partition.evaluate(share, &parent.clocks, parent.store)
+        guard case .proposals(let marks, _) = decided else { throw StoreError.io("no marks") }
+        parent.append(marks[0])
+        #expect(parent.partition.closingProposal(cursor: 0, parent.clocks) == nil)
+    }
+}
