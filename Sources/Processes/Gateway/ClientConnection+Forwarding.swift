@@ -1,29 +1,110 @@
 import Compression
 import EventLoop
 import HTTP
+import RequestFaults
 
 /// Moves the current request through the gateway to a node or a service.
 ///
-/// A DynamoDB request such as PutItem takes these steps:
+/// A DynamoDB request such as PutItem passes these stages. Each stage can hold the request, which
+/// later resumes at the next one.
 ///
-/// 1. `routeRequest` picks the region.
-/// 2. `traceAndRecord` starts its span and its history record.
-/// 3. `enterEndpoint` applies the delay and the other faults of the region's endpoint.
-/// 4. `authenticate` checks its signature and the policies.
+/// 1. `routeRequest` picks the region, and waits at a request barrier.
+/// 2. `traceAndRecord` starts the trace span and the history record.
+/// 3. `enterEndpoint` counts the request, delays it and runs `applyEndpointFaults`.
+/// 4. `authenticate` checks the signature and the policies.
 /// 5. `selectDatabase` picks the main cluster or a database of `atoll local`.
-/// 6. `forwardThroughRequestFaults` applies the request faults that select it.
+/// 6. `forwardThroughRequestFaults` applies the request faults that select the request.
 /// 7. `sendToBackend` sends it to a node, over a channel or a pooled connection.
+///
+/// The response returns through `relayResponse`.
 extension ClientConnection {
-    /// Routes a request for another AWS service through authentication to the supervisor.
+    /// Serves a control request, or picks the region of any other request.
     ///
-    /// Returns false for a DynamoDB request, or if the gateway has no service relay.
-    func routeIfOtherService(in region: Region) -> Bool {
-        guard let request = self.request,
+    /// A request for another AWS service skips the history and the faults.
+    func routeRequest() {
+        if self.isControlPath {
+            guard self.portRegion == nil, !self.isProxied, self.mayControl else {
+                let message =
+                    "control requests must use the shared port, from the gateway's machine and "
+                    + "user\n"
+                self.respond(status: 404, contentType: .text, body: Array(message.utf8))
+                return
+            }
+            return self.gateway.serveControlRequest(self)
+        }
+        if self.gateway.cors != nil || self.gateway.emulation != nil, let request = self.request {
+            if self.respondAsDynamoDBLocal(to: request) { return }
+            if let emulation = self.gateway.emulation, self.interceptRequest(for: emulation) { return }
+        }
+        guard let region = self.targetRegion() else { return }
+        if let request = self.request,
             let service = ServiceRelay.service(of: request, self.parser.bytes),
             self.gateway.services != nil
-        else { return false }
-        self.authenticate(for: region, service: service)
-        return true
+        {
+            return self.authenticate(for: region, service: service)
+        }
+        // A routing health check meets the same faults as clients, but stays out of metrics and the
+        // history.
+        if self.isRoutingHealthCheck { return self.enterEndpoint(of: region) }
+        let barriers = self.gateway.barriers
+        if barriers.isCounting,
+            barriers.hold(self, for: region, resume: { self.traceAndRecord(in: region) })
+        {
+            return
+        }
+        self.traceAndRecord(in: region)
+    }
+
+    /// Counts the request, and applies the delay and then the other faults of the endpoint.
+    func enterEndpoint(of region: Region) {
+        if !self.isRoutingHealthCheck, !self.isFromDashboard { region.countRequest(at: self.receivedAt) }
+        // The recorder has skipped this request, so it must not execute.
+        guard !self.isClosed else { return self.dropRequest() }
+        guard !self.isFromDashboard else { return self.authenticate(for: region) }
+        let faults = region.faults
+        guard faults.latency > 0, !faults.rejectsConnections, !faults.isSilent else {
+            return self.applyEndpointFaults(in: region)
+        }
+        self.fault = FaultLabel(effect: "slow")
+        self.delay(by: faults.latency) { self.applyEndpointFaults(in: region) }
+    }
+
+    /// Applies the endpoint's faults other than its delay, and authenticates the request if none
+    /// hits it.
+    func applyEndpointFaults(in region: Region) {
+        // The faults may have changed during a delay.
+        if region.faults.rejectsConnections {
+            self.fault = FaultLabel(effect: "refuse")
+            self.dropRequest()
+            self.tcp.abort()
+        } else if region.faults.isSilent {
+            self.fault = FaultLabel(effect: "silent")
+            self.blackhole(keepsRequest: region.faults.deliversInFlight)
+            if self.shouldExecute { region.held.append(self) }
+        } else if let response = region.faults.errorResponse {
+            self.fault = FaultLabel(effect: "errors")
+            self.fail(with: response)
+        } else if !region.faults.rules.isEmpty, let response = self.injectedError(in: region) {
+            self.fault = FaultLabel(effect: "errors")
+            self.fail(with: response)
+        } else if self.isHealthCheck, !self.isRoutingHealthCheck {
+            let text = "healthy: dynamodb.\(region.name).amazonaws.com "
+            self.respond(status: 200, contentType: .text, body: Array(text.utf8))
+        } else {
+            self.authenticate(for: region)
+        }
+    }
+
+    /// Returns the error of the first endpoint rule that matches the request.
+    private func injectedError(in region: Region) -> InjectedErrorResponse? {
+        if self.isHealthCheck, self.isRoutingHealthCheck {
+            return region.faults.rules.first { $0.matches("", on: { [] }) }?.errorResponse
+        }
+        guard self.shouldExecute, let (bytes, target, body) = self.operation else { return nil }
+        let operation = RequestNames.operation(of: bytes[target])
+        // The body is read once at most, however many rules there are.
+        lazy var tables = RequestNames.tables(of: operation, in: bytes, body: body)
+        return region.faults.rules.first { $0.matches(operation, on: { tables }) }?.errorResponse
     }
 
     /// Has the authenticator, if there is one, check the request before `selectDatabase`.
@@ -68,23 +149,14 @@ extension ClientConnection {
 
     /// Sends an operation that the faults have let through to a node or to the backup service.
     func sendToBackend(in region: Region, relay: ServiceRelay?) {
-        if self.sendOnChannel(in: region) || self.relayIfBackupOperation(in: region, relay: relay) { return }
-        region.dispatch(self)
-    }
-
-    /// Relays a backup operation to the supervisor, or returns false for any other operation.
-    private func relayIfBackupOperation(in region: Region, relay: ServiceRelay?) -> Bool {
+        if self.sendOnChannel(in: region) { return }
         guard let target = self.request?.operation, let relay,
             relay.isBackupOperation(target: target, in: self.parser.bytes), self.shouldExecute,
             let request = self.request, request.method == .post
-        else { return false }
+        else { return region.dispatch(self) }
         self.markSent()
         relay.forward(request, bytes: self.parser.bytes, to: "dynamodb", in: region.name, for: self)
-        return true
     }
-
-    /// Passes the request to the region's endpoint, which applies its faults before authentication.
-    func enterEndpoint(of region: Region) { self.gateway.applyEndpointDelay(to: self, in: region) }
 
     /// The request's target and decompressed body.
     ///

@@ -413,37 +413,8 @@ final class ClientConnection: NodeCaller {
         )
     }
 
-    func routeRequest() {
-        if self.isControlPath {
-            guard self.portRegion == nil, !self.isProxied, self.mayControl else {
-                let message =
-                    "control requests must use the shared port, from the gateway's machine and "
-                    + "user\n"
-                self.respond(status: 404, contentType: .text, body: Array(message.utf8))
-                return
-            }
-            return self.gateway.serveControlRequest(self)
-        }
-        if self.gateway.cors != nil || self.gateway.emulation != nil, let request = self.request {
-            if self.respondAsDynamoDBLocal(to: request) { return }
-            if let emulation = self.gateway.emulation, self.interceptRequest(for: emulation) { return }
-        }
-        guard let region = self.targetRegion() else { return }
-        if self.routeIfOtherService(in: region) { return }
-        // A routing health check meets the same faults as clients, but stays out of metrics and the
-        // history.
-        if self.isRoutingHealthCheck { return self.enterEndpoint(of: region) }
-        let barriers = self.gateway.barriers
-        if barriers.isCounting,
-            barriers.hold(self, for: region, resume: { self.traceAndRecord(in: region) })
-        {
-            return
-        }
-        self.traceAndRecord(in: region)
-    }
-
     /// Starts the request's trace span and history record, then continues with `enterEndpoint`.
-    private func traceAndRecord(in region: Region) {
+    func traceAndRecord(in region: Region) {
         if !self.isFromDashboard { self.region = region }
         if let tracer = self.gateway.tracer, let request = self.request {
             self.trace = TracedRequest(
@@ -464,7 +435,7 @@ final class ClientConnection: NodeCaller {
     /// Returns the region of the port, else that of the signature, else the default region.
     ///
     /// Returns nil after it has failed the request.
-    private func targetRegion() -> Region? {
+    func targetRegion() -> Region? {
         if let region = self.portRegion { return region }
         self.isSignedForAlias = false
         let scope = self.request?.credentialRegion ?? 0..<0

@@ -297,58 +297,7 @@ public final class Gateway {
         }
     }
 
-    func applyEndpointDelay(to client: ClientConnection, in region: Region) {
-        if !client.isRoutingHealthCheck, !client.isFromDashboard { region.countRequest(at: client.receivedAt) }
-        // The recorder has skipped this request, so it must not execute.
-        guard !client.isClosed else { return client.dropRequest() }
-        guard !client.isFromDashboard else { return client.authenticate(for: region) }
-        let faults = region.faults
-        guard faults.latency > 0, !faults.rejectsConnections, !faults.isSilent else {
-            return self.applyEndpointFaults(to: client, in: region)
-        }
-        client.fault = FaultLabel(effect: "slow")
-        client.delay(by: faults.latency) { self.applyEndpointFaults(to: client, in: region) }
-    }
-
-    /// Applies the endpoint's faults other than its delay, and authenticates the request if none
-    /// hits it.
-    func applyEndpointFaults(to client: ClientConnection, in region: Region) {
-        // The faults may have changed during a delay.
-        if region.faults.rejectsConnections {
-            client.fault = FaultLabel(effect: "refuse")
-            client.dropRequest()
-            client.tcp.abort()
-        } else if region.faults.isSilent {
-            client.fault = FaultLabel(effect: "silent")
-            client.blackhole(keepsRequest: region.faults.deliversInFlight)
-            if client.shouldExecute { region.held.append(client) }
-        } else if let response = region.faults.errorResponse {
-            client.fault = FaultLabel(effect: "errors")
-            client.fail(with: response)
-        } else if !region.faults.rules.isEmpty, let response = self.injectedError(for: client, in: region) {
-            client.fault = FaultLabel(effect: "errors")
-            client.fail(with: response)
-        } else if client.isHealthCheck, !client.isRoutingHealthCheck {
-            let text = "healthy: dynamodb.\(region.name).amazonaws.com "
-            client.respond(status: 200, contentType: .text, body: Array(text.utf8))
-        } else {
-            client.authenticate(for: region)
-        }
-    }
-
     // MARK: Faults
-
-    /// Returns the error of the first endpoint rule that matches the request.
-    private func injectedError(for client: ClientConnection, in region: Region) -> InjectedErrorResponse? {
-        if client.isHealthCheck, client.isRoutingHealthCheck {
-            return region.faults.rules.first { $0.matches("", on: { [] }) }?.errorResponse
-        }
-        guard client.shouldExecute, let (bytes, target, body) = client.operation else { return nil }
-        let operation = RequestNames.operation(of: bytes[target])
-        // The body is read once at most, however many rules there are.
-        lazy var tables = RequestNames.tables(of: operation, in: bytes, body: body)
-        return region.faults.rules.first { $0.matches(operation, on: { tables }) }?.errorResponse
-    }
 
     /// Replaces the faults of a region's endpoint.
     public func setFaults(_ faults: EndpointFaults, of name: String) throws(GatewayError) {

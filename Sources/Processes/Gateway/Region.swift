@@ -205,7 +205,7 @@ final class Region {
         guard !self.faults.isSilent, self.bestHealth == .healthy || self.bestHealth == .partial else { return }
         let held = self.held
         self.held = []
-        for client in held { client.gateway.applyEndpointFaults(to: client, in: self) }
+        for client in held { client.applyEndpointFaults(in: self) }
     }
 
     private func dequeueAll() -> [any NodeCaller] {
