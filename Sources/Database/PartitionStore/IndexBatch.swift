@@ -208,6 +208,7 @@ public struct IndexCollector: Sendable {
     private mutating func append(_ change: IndexChange) {
         let key = ItemKey(trusted: change.key)
         if let position = self.positions[key], let former = self.all[position] {
+            precondition(self.bytes >= former.size, "a replaced change was counted")
             self.bytes -= former.size
             self.all[position] = nil
         }

@@ -29,6 +29,7 @@ struct KeyPositions: Sendable {
             return self.following.append(key)
         }
         if self.count == Self.scannedMax {
+            precondition(self.following.count + 1 == self.count, "every earlier key is in the list")
             self.positions.reserveCapacity(4 * Self.scannedMax)
             self.positions[first] = 0
             for (position, key) in self.following.enumerated() { self.positions[key] = position + 1 }

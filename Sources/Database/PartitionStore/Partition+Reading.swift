@@ -107,6 +107,7 @@ extension Partition {
             reader.visit(key, value)
         }
         if let failure = reader.failure { throw failure }
+        precondition(reader.page.scannedCount <= read.itemsMax, "a page stops at its item limit")
         return reader.page
     }
 }

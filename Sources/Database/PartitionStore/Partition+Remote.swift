@@ -94,6 +94,12 @@ extension Partition {
         )
         builder.reserve(batch.changes.count)
         guard try self.resolveBatch(batch, &builder, &clocks, store) else { return .malformed }
+        precondition(builder.command.ordinal <= ordinal, "the cursor stays within the batch")
+        precondition(builder.counts.won == builder.changes.count, "every winner is proposed")
+        precondition(
+            builder.counts.conflicts == builder.command.conflicts.count,
+            "every conflict has a ledger record"
+        )
         return .proposal(
             Proposal(
                 payload: builder.command.encoded,
@@ -320,6 +326,7 @@ private struct RemoteBatchBuilder {
         _ part: IndexWriteInfo?,
         _ streamed: StreamWriteInfo?
     ) {
+        precondition(self.changes.count == self.command.winners.count, "each winner has one change")
         self.positions.append(key)
         self.changes.append(.init(key: key, record: record, replaced: old?.bytes))
         self.bytes += key.bytes.count + record.imageSize

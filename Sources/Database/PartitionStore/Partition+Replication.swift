@@ -119,6 +119,7 @@ public struct ChangeCollector: Sendable {
         verdict: ((RemoteChange) -> Verdict)? = nil
     ) throws(StoreError) {
         precondition(index == self.cursor.index + 1, "entries are read in order")
+        precondition(!self.isBlocked, "a batch ends at the first held change")
         let changes = try CommittedChange.all(in: payload ?? [])
         guard !changes.isEmpty else { return self.cursor.index = index }
         if let verdict, changes.contains(where: { verdict($0.change) == .hold }) {
@@ -144,6 +145,8 @@ public struct ChangeCollector: Sendable {
     private mutating func append(_ change: consuming RemoteChange) {
         let key = ItemKey(trusted: change.key)
         if let position = self.positions[key], let former = self.changes[position] {
+            precondition(former.ordinal < change.ordinal, "a change replaces only an earlier one")
+            precondition(self.bytes >= former.size, "a replaced change was counted")
             self.bytes -= former.size
             self.changes[position] = nil
             change.coalescedTransactions = former.coalescedTransactions + (former.transaction.map { [$0] } ?? [])

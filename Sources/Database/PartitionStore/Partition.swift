@@ -173,6 +173,10 @@ public struct Partition: Sendable {
 
     /// Evicts the applied writes from the overlay after the store has committed them.
     public mutating func turnCommitted() {
+        precondition(
+            self.storeCursor.index <= self.appliedIndex,
+            "the store cursor never moves back"
+        )
         self.appliedThisTurn.clear()
         self.recorder?.turnCommitted()
         self.pending.evict(through: self.appliedIndex)

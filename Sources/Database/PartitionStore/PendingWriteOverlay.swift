@@ -53,6 +53,7 @@ struct PendingWriteOverlay<Key: Hashable & Sendable, Value: Equatable & Sendable
             count += 1
         }
         if count > 0 { self.evictions.removeFirst(count) }
+        precondition(self.entries.count <= self.evictions.count, "every entry has an eviction")
     }
 
     /// Returns a description of each violated invariant.

@@ -119,6 +119,7 @@ struct SortedTable {
         self.count += 1
         let entry = Entry(prefix: key.withUnsafeBytes { Prefix($0) }, key: key, value: value)
         if self.runs.isEmpty {
+            precondition(self.count == 1, "a table without runs has no other keys")
             self.runs.append(Run([entry]))
             return
         }
@@ -130,6 +131,7 @@ struct SortedTable {
         self.runs[position.run].insert(entry, at: position.offset)
         guard self.runs[position.run].count > Self.runMax else { return }
         let entries = self.runs[position.run].entries
+        precondition(entries.count == Self.runMax + 1, "a run splits as soon as it overflows")
         self.runs[position.run] = Run(Array(entries[..<(Self.runMax / 2)]))
         self.runs.insert(Run(Array(entries[(Self.runMax / 2)...])), at: position.run + 1)
     }
@@ -159,6 +161,7 @@ struct SortedTable {
         self.runs[first.run].remove(first.offset..<self.runs[first.run].count)
         let keptFirst = self.runs[first.run].isEmpty ? first.run : first.run + 1
         self.runs.removeSubrange(keptFirst..<last.run)
+        precondition(self.count >= self.runs.count, "every run has at least one key")
     }
 
     func scan(

@@ -20,6 +20,7 @@ public final class CatalogReplica: GroupReplica {
 
     /// Passes the entries to the node, each with the ticket of the request that proposed it.
     override func apply(_ entries: [Entry], through last: LogIndex, _ turn: inout Turn) {
+        precondition(entries.last?.index == last, "the applied index is that of the last entry")
         let handed = entries.map { entry in
             let isAwaited = self.waiters.first?.index == entry.index
             return CatalogEntry(

@@ -203,6 +203,10 @@ extension GroupReplica {
         guard through > self.logBounds.base.index.value,
             self.raft.compact(through: LogIndex(through), self.stored.log)
         else { return }
+        precondition(
+            self.logBounds.base.index.value <= applied,
+            "the journal keeps every unapplied entry"
+        )
         self.stored.compact(through: self.logBounds.base)
     }
 

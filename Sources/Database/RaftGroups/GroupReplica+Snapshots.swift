@@ -152,6 +152,7 @@ extension GroupReplica {
     /// Carries over state from the object that a snapshot replaced, so the leader's lease stays
     /// valid.
     public func inheritState(from former: GroupReplica) {
+        precondition(self.id == former.id, "a replica replaces one of the same group")
         precondition(self.raft.term >= former.raft.term, "a term was forgotten")
         self.followedLeader = former.followedLeader
         self.followedTerm = former.followedTerm

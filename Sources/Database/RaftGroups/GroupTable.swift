@@ -23,12 +23,15 @@ public struct GroupTable {
 
     public mutating func insert(_ group: GroupReplica, _ turn: inout Turn) {
         precondition(self.slotByGroup[group.id.number] == nil, "a group has one replica on a node")
+        precondition(!group.isInTable, "a replica occupies one slot")
+        precondition(self.partitions.count == self.slots.count, "both arrays have every slot")
         let slot: Int
         if self.freeSlots > 0, let free = self.slots.firstIndex(where: { $0 == nil }) {
             slot = free
             self.freeSlots -= 1
             self.slots[slot] = group
         } else {
+            precondition(self.freeSlots == 0, "the table grows only when no slot is free")
             slot = self.slots.count
             self.slots.append(group)
             self.partitions.append(nil)
@@ -44,6 +47,7 @@ public struct GroupTable {
     @discardableResult public mutating func remove(_ id: PartitionID) -> GroupReplica? {
         guard let slot = self.slotByGroup[id.number], let group = self.slots[slot]
         else { return nil }
+        precondition(group.isInTable && group.slot == slot, "a hosted replica records its slot")
         self.slotByGroup[id.number] = nil
         self.slots[slot] = nil
         self.partitions[slot] = nil

@@ -71,6 +71,7 @@ extension PartitionReplica {
         grace: Int,
         _ turn: inout Turn
     ) -> Bool {
+        precondition(!self.isStrong, "items of a strong table do not expire")
         do throws(WriteError) {
             let deletion = try self.partition.evaluate(
                 expired: key,

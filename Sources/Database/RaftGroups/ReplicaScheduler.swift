@@ -33,6 +33,7 @@ public struct ReplicaScheduler {
     public mutating func next() -> GroupReplica? {
         guard self.flushedCount < self.dirty.count else {
             if self.dirty.isEmpty, self.flushed.isEmpty { return nil }
+            precondition(self.flushedCount == self.dirty.count, "each queued flush runs once")
             swap(&self.flushed, &self.dirty)
             self.dirty.clear()
             self.flushedCount = 0

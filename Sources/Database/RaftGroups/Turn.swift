@@ -97,6 +97,7 @@ public struct Turn {
     mutating func takeEffectBuffer() -> [RaftEffect] { exchange(&self.scratch, with: []) }
 
     mutating func recycle(_ effects: inout [RaftEffect]) {
+        precondition(effects.isEmpty, "a recycled buffer holds no effects")
         if self.scratch.capacity < effects.capacity { swap(&self.scratch, &effects) }
     }
 

@@ -133,6 +133,7 @@ public struct ArchiveBlock: Sendable {
 
     /// Whether a byte range ends with the checksum of its preceding bytes.
     private static func hasValidChecksum(_ bytes: [UInt8], in range: Range<Int>) -> Bool {
+        precondition(range.count >= Self.checkBytes, "a checked range includes its checksum")
         guard range.upperBound <= bytes.count else { return false }
         let checked = range.dropLast(Self.checkBytes)
         var reader = ByteReader(bytes, in: checked.upperBound..<range.upperBound)

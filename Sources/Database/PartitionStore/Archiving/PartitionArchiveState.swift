@@ -58,6 +58,7 @@ public struct PartitionArchiveState: Equatable, Sendable {
 
     /// Returns the restore time of the next change; a transaction uses its decision time.
     mutating func nextRestoreTime(now: WallTime, decidedAt: WallTime?) -> WallTime {
+        precondition(self.id != nil, "only an archived partition assigns restore times")
         let least = WallTime(nanoseconds: self.watermark.nanoseconds + 1)
         let restoreTime = max(decidedAt ?? max(now, self.latest), least)
         self.observe(restoreTime)

@@ -78,6 +78,7 @@ public struct ReplacedVersions: Sendable {
                 self.bytes -= exchange(&self.slots[self.first], with: []).count
                 self.first = (self.first + 1) % Self.countMax
                 self.count -= 1
+                precondition(self.bytes >= record.count, "eviction frees only counted bytes")
             }
             self.slots[(self.first + self.count) % Self.countMax] = record
             self.count += 1

@@ -110,6 +110,7 @@ extension Partition {
     private func mergedTokenRecords(from tokens: [TransferBatch.Record], _ store: any Store) throws(StoreError)
         -> [TransactionCommand.RecordUpdate]
     {
+        precondition(self.stage == .inheriting, "a child inherits tokens only before it opens")
         var records: [TransactionCommand.RecordUpdate] = []
         var taken: [[UInt8]: TokenRecord] = [:]
         for token in tokens {
@@ -203,6 +204,7 @@ extension Partition {
 
     /// Opens a child shard and starts the parents' readers at its beginning.
     private mutating func inheritStreams(_ transfers: [ParentTransferProgress], at index: UInt64) {
+        precondition(self.stage == .open, "a child's stream starts when the child opens")
         let finalStates = transfers.compactMap(\.finalState)
         self.streams = StreamShards(
             offset: finalStates.reduce(0) { max($0, $1.entries) },

@@ -92,6 +92,7 @@ public struct TransferCollector: Sendable {
     }
 
     private mutating func collectChange(_ change: Proposal.Change) {
+        precondition(self.positions.count == self.items.count, "a batch has one record per key")
         let record = TransferBatch.Record(key: change.key.bytes, value: change.record?.bytes)
         self.bytes += record.key.count + (record.value?.count ?? 0)
         if let position = self.positions[change.key] {

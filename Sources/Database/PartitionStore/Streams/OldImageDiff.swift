@@ -18,6 +18,7 @@ struct OldImageDiff: Equatable, Sendable {
             new.withImage { new in
                 let front = Self.commonPrefixLength(old, new)
                 let back = Self.commonSuffixLength(old, new, atMost: min(old.count, new.count) - front)
+                precondition(front + back <= new.count, "the prefix and suffix do not overlap")
                 let between = old[front..<old.count - back]
                 return (front, back, Array(UnsafeRawBufferPointer(rebasing: between)))
             }
@@ -59,6 +60,7 @@ struct OldImageDiff: Equatable, Sendable {
         _ new: UnsafeRawBufferPointer,
         atMost most: Int
     ) -> Int {
+        precondition(most <= min(old.count, new.count), "a common suffix fits both images")
         var count = 0
         while count + 8 <= most,
             self.word(old, old.count - count - 8) == self.word(new, new.count - count - 8)

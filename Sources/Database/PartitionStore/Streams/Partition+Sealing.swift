@@ -5,6 +5,7 @@ import Primitives
 extension Partition {
     /// Deletes everything except the stream state and the Raft position.
     mutating func seal(_ store: any Store) {
+        precondition(self.streams.isSealed, "the stream is sealed before the items are deleted")
         let end = PartitionKeys.end(self.id)
         for space in [StoreSpace.item, .ledger, .index, .transaction] {
             store.deleteRange(space, from: PartitionKeys.prefix(self.id), to: end)

@@ -13,6 +13,7 @@ extension Partition {
         by new: ItemRecord,
         _ clocks: Clocks
     ) -> StreamWriteInfo {
+        precondition(shard.end == nil, "only an open shard takes records")
         let event: StreamEvent?
         switch (old?.isTombstone ?? true, new.isTombstone) {
         case (true, true): event = nil
@@ -94,6 +95,10 @@ extension Partition {
             command.closes = true
             command.opening = .init(stream: open.stream, images: open.images)
         }
+        precondition(
+            command.opening == nil || self.pending.stage == .open && !shards.isSealed,
+            "a closed or sealed partition opens no shard"
+        )
         self.trimShards(&command, shards, limits)
         guard command.closes || command.opening != nil || command.keptFrom > 0 || isToSeal else {
             return nil
@@ -102,6 +107,7 @@ extension Partition {
     }
 
     private func isFull(_ shard: StreamShard, _ limits: ShardLimits, _ now: WallTime) -> Bool {
+        precondition(shard.end == nil, "only an open shard rolls over")
         let age = now.nanoseconds - min(now.nanoseconds, shard.openedAt.nanoseconds)
         // Roll over at a quarter of the limit, so that trimming one shard drops only that much.
         return age >= limits.ageMax || self.bytes(since: shard) >= limits.bytesMax / 4

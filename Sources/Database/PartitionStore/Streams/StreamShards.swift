@@ -165,6 +165,7 @@ public struct StreamShards: Equatable, Sendable {
             self.all[self.all.count - 1].closedAt = now
         }
         if let opening = command.opening {
+            precondition(self.open == nil, "a shard closes before the next one opens")
             let former = self.all.last.flatMap { $0.stream == opening.stream ? $0 : nil }
             self.all.append(
                 StreamShard(
@@ -188,6 +189,7 @@ public struct StreamShards: Equatable, Sendable {
         at time: WallTime,
         _ index: UInt64
     ) {
+        precondition(self.all.isEmpty, "the inherited shard is a child's first shard")
         var subShards = subShards
         while subShards.count > SubShard.countMax {
             let second = subShards.remove(at: 1)

@@ -61,6 +61,7 @@ extension Partition {
         var timestamps: [HybridTimestamp?] = []
         for key in prepared.keys {
             guard let intent = self.pending.intents[key] else { continue }
+            precondition(intent.transaction.id == prepared.id, "a transaction owns its intents")
             changes.command.removedIntents.append(key)
             var timestamp: HybridTimestamp?
             if let change = TransactionItemChange(key, intent) {
@@ -80,6 +81,8 @@ extension Partition {
         }
         if !changes.command.removedIntents.isEmpty { proposals.append(changes.takeProposal()) }
         for position in proposals.indices { proposals[position].decidedAt = decidedAt }
+        precondition(timestamps.count == prepared.keys.count, "a commit resolves every intent")
+        precondition(changes.command.records.isEmpty, "the commit record is in a proposal")
         return .proposals(proposals, timestamps)
     }
 

@@ -101,6 +101,7 @@ extension Partition {
                 verdicts.append(.rejected(error))
             }
         }
+        precondition(verdicts.count == share.actions.count, "each action has one verdict")
         guard planned.count == share.actions.count else {
             return .rejected(verdicts, dependsOn: dependsOn)
         }
@@ -155,6 +156,7 @@ extension Partition {
         _ planned: [WritePlan],
         _ clocks: Clocks
     ) -> PrepareEvaluation {
+        precondition(planned.count == share.actions.count, "a share prepares all actions or none")
         var command = TransactionCommand()
         if let tokenWrite = self.tokenWrite(of: share, readUnits: nil, clocks) { command.records.append(tokenWrite) }
         var proposals: [Proposal] = []
@@ -196,6 +198,8 @@ extension Partition {
         _ clocks: inout Clocks,
         _ store: any Store
     ) throws(StoreError) -> PrepareEvaluation {
+        precondition(share.isSinglePartition, "a one-phase commit involves one partition")
+        precondition(planned.count == share.actions.count, "a share commits all actions or none")
         var changes = TransactionCommandBuilder(after: self.pending.totals)
         var outcomes: [WriteOutcome] = []
         let writes = zip(share.actions, planned).count { !$0.isCheck && $1.changesItem }

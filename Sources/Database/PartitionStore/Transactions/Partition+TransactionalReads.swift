@@ -54,6 +54,7 @@ extension Partition {
             observation.origin = record?.origin
             observations.append(observation)
         }
+        precondition(observations.count == keys.count, "each key has one result")
         return observations
     }
 

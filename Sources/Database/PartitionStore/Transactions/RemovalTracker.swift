@@ -19,6 +19,7 @@ struct RemovalTracker: Equatable, Sendable {
     }
 
     mutating func recordRemoval(of key: ItemKey, at index: UInt64) {
+        precondition(index > self.since, "a tracked removal follows the start of leadership")
         if self.buckets.isEmpty { self.buckets = Array(repeating: 0, count: Self.bucketCount) }
         self.buckets[Self.bucket(of: key)] = index
     }

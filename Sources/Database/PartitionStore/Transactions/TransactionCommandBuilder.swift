@@ -59,6 +59,7 @@ struct TransactionCommandBuilder {
     init(after totals: ChangeTotals) { self.totals = totals }
 
     mutating func add(_ write: WriteCommand, replacing old: ItemRecord?) {
+        precondition(write.totals.changes == self.totals.changes + 1, "ordinals have no gaps")
         self.replaced.append(old?.bytes)
         self.totals = write.totals
         if let bytes = write.index?.collection {
@@ -72,6 +73,10 @@ struct TransactionCommandBuilder {
 
     /// Returns the proposal of the current command; later changes go into a new one.
     mutating func takeProposal() -> Proposal {
+        precondition(
+            self.replaced.count == self.command.writes.count,
+            "every write records the version that it replaces"
+        )
         self.bytes = 0
         var proposal = exchange(&self.command, with: TransactionCommand()).proposal
         for (position, old) in exchange(&self.replaced, with: []).enumerated() {
@@ -96,6 +101,7 @@ extension Partition {
         _ clocks: inout Clocks,
         _ store: any Store
     ) throws(StoreError) -> HybridTimestamp? {
+        precondition(self.isLeading, "only a leader commits a transaction's writes")
         if change.image == nil, old?.isTombstone ?? true { return nil }
         if let old { clocks.hybrid.observe(old.timestamp) }
         var timestamp = clocks.nextTimestamp()

@@ -109,6 +109,7 @@ struct WriteIntents: Equatable, Sendable {
 
     mutating func remove(_ key: ItemKey) {
         guard let intent = self.intents.removeValue(forKey: key) else { return }
+        precondition(self.bytes >= intent.size, "a removed intent was counted")
         self.bytes -= intent.size
         let id = intent.transaction.id
         self.owners[id]?.keys.removeAll { $0 == key }
@@ -119,6 +120,11 @@ struct WriteIntents: Equatable, Sendable {
     mutating func apply(_ command: TransactionCommand) {
         for key in command.removedIntents { self.remove(key) }
         for added in command.addedIntents { self.set(added.key, added.intent) }
+        precondition(
+            self.intents.isEmpty == self.owners.isEmpty,
+            "intents and their transactions are removed together"
+        )
+        precondition(self.intents.isEmpty == (self.bytes == 0), "only intents count as bytes")
     }
 
     func checkInvariants() -> [String] {

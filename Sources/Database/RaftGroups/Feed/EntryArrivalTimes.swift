@@ -20,6 +20,7 @@ public struct EntryArrivalTimes {
         self.samples.removeAll { $0.index <= read }
         guard last > self.samples.last?.index ?? read else { return }
         if self.samples.count == Self.countMax { self.mergeClosest() }
+        precondition(self.samples.count < Self.countMax, "merging leaves space for a sample")
         self.samples.append((last, now))
     }
 

@@ -29,6 +29,7 @@ final class OutboundBatch {
         _ collector: ChangeCollector,
         _ batch: ChangeBatch?
     ) {
+        precondition(collector.cursor.index >= start.index, "a batch does not end before its start")
         self.start = start
         self.plan = plan
         self.cursor = collector.cursor
@@ -47,6 +48,7 @@ final class OutboundBatch {
 
     /// The encoded batch with its changes removed, for ``Bug/replicatorSkips``.
     var withoutChanges: [UInt8] {
+        precondition(self.encoded != nil, "only an encoded batch has changes to omit")
         var reader = ByteReader(self.encoded ?? [])
         guard var batch = try? ChangeBatch(from: &reader) else {
             preconditionFailure("a batch that was just encoded cannot be decoded")

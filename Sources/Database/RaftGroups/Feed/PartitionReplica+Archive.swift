@@ -80,6 +80,7 @@ extension PartitionReplica {
     }
 
     private func submitArchiveFence(_ turn: inout Turn) {
+        precondition(self.isStrong, "only a strong table needs an archive fence")
         // A transfer of leadership waits until the voter has no requests.
         guard let session = self.voterSession, !session.isOver, session.successor == nil else { return }
         session.archiveFence.submit(to: &session.voter, at: turn.clocks.unskewed, now: turn.now)
@@ -107,6 +108,8 @@ extension PartitionReplica {
 
     private func writeBlock(through last: UInt64, _ turn: inout Turn) throws(StoreError) {
         guard var reader = self.feed.archive else { return }
+        precondition(reader.inFlight == nil, "one archive block is in flight at a time")
+        precondition(reader.stored < last, "a block starts at an unarchived entry")
         var file = reader.nextFile(of: self.id, term: self.raft.term.value, now: turn.now)
         var block = ArchiveBlock(
             of: self.partition,
@@ -124,6 +127,7 @@ extension PartitionReplica {
         }
         // This turn's entries become readable in the next turn.
         guard block.header.last > reader.stored else { return turn.schedule.flushLater(self) }
+        precondition(block.header.last <= last, "a block ends within the requested entries")
         let write = ArchiveWrite(
             archive: reader.id,
             file: file.name,
@@ -151,6 +155,8 @@ extension PartitionReplica {
         reader.inFlight = nil
         reader.failure = failure.map { ($0, turn.now + GroupTiming.archiveRetry) }
         if failure == nil {
+            precondition(flight.last >= reader.stored, "the archive cursor never moves back")
+            precondition(flight.watermark >= reader.watermark, "the watermark never moves back")
             reader.stored = flight.last
             reader.watermark = flight.watermark
         } else {

@@ -27,6 +27,7 @@ extension PartitionReplica {
                 budget -= payload?.count ?? 0
                 let wanted = visit(entry, try LoggedChange.all(in: payload ?? [], at: entry))
                 (next, isStopped) = (wanted ?? entry + 1, wanted == nil)
+                precondition(next > entry, "a log walk only moves forward")
                 return !isStopped && budget > 0
             }
             guard next > from else { break }

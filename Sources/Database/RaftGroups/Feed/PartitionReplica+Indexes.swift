@@ -164,6 +164,7 @@ extension PartitionReplica {
             let read = skips ? partition.storeCursor.index : reader.start
             let proposal = partition.proposal(movingIndex: reader.id, to: read)
             guard (try? self.propose(proposal, &turn)) != nil else { return }
+            precondition(reader.inFlight == nil, "a backfill ends with no batch in flight")
             self.feed.indexes[slot].phase = .following
             self.feed.indexes[slot].read = read
             self.feed.indexes[slot].recorded = read
@@ -176,6 +177,10 @@ extension PartitionReplica {
         _ map: PartitionMap,
         _ turn: inout Turn
     ) throws(StoreError) {
+        precondition(
+            self.feed.indexes[slot].phase == .following,
+            "an index follows the log only after its backfill"
+        )
         let applied = self.raft.appliedIndex
         let read = self.feed.indexes[slot].read
         guard read < applied.value, self.feed.indexes[slot].blockedAt != read + 1 else { return }
@@ -201,6 +206,11 @@ extension PartitionReplica {
             try collector.collect(payload, at: index)
             return !collector.isFull
         }
+        precondition(collector.read <= applied.value, "an index receives only applied entries")
+        precondition(
+            blockedAt == nil || blockedAt == collector.read + 1,
+            "a paused index stops right before the held entry"
+        )
         self.feed.indexes[slot].blockedAt = blockedAt
         guard collector.read > read else { return }
         let changes = collector.changes
@@ -217,6 +227,7 @@ extension PartitionReplica {
     private func isHeld(_ payload: [UInt8]?, at entry: UInt64, _ slot: Int) throws(StoreError)
         -> Bool
     {
+        precondition(self.feed.indexes[slot].isPaused, "only a paused index holds entries")
         guard let payload, entry > self.feed.indexes[slot].released else { return false }
         return try LoggedChange.all(in: payload, at: entry)
             .contains { $0.affects(self.feed.indexes[slot].definition) }
@@ -231,6 +242,10 @@ extension PartitionReplica {
         _ map: PartitionMap,
         _ turn: inout Turn
     ) {
+        precondition(
+            (extent == .backfill) == (self.feed.indexes[slot].phase != .following),
+            "the kind of a batch matches the phase of its index"
+        )
         var parts: [IndexFeeder.InFlightBatch.Part] = []
         let (index, range) = (self.feed.indexes[slot].id, self.partition.range)
         for change in changes {
@@ -261,6 +276,8 @@ extension PartitionReplica {
         next: ItemKey?,
         _ turn: inout Turn
     ) {
+        precondition(self.feed.indexes[slot].inFlight == nil, "an index has one batch in flight")
+        precondition(self.feed.indexes[slot].phase != .closed, "a closed backfill sends nothing")
         self.feed.indexes[slot].inFlight = .init(
             sequence: turn.nextBatchNumber(),
             upTo: upTo,
@@ -282,11 +299,13 @@ extension PartitionReplica {
         turn.indexWindow.release(flight.sequence)
         switch self.feed.indexes[slot].phase {
         case .backfilling:
+            precondition(flight.upTo == 0, "a backfill batch covers no log entries")
             self.feed.indexes[slot].phase =
                 flight.next.map { .backfilling(after: $0) } ?? .closing
         case .closing: self.feed.indexes[slot].phase = .closed
         case .closed: break
         case .following:
+            precondition(flight.upTo > self.feed.indexes[slot].read, "a batch advances the cursor")
             self.feed.indexes[slot].read = flight.upTo
             self.feed.indexes[slot].unrecorded += 1
             let id = self.feed.indexes[slot].id

@@ -50,6 +50,7 @@ extension PartitionReplica {
     }
 
     private func makeReader(for region: FeedSubscribers.Region, _ turn: inout Turn) -> RegionReplicator {
+        precondition(self.partition.isLeading, "only a leader replicates to other regions")
         let partition = self.partition
         let known = partition.cursor(to: region.region, since: region.joined)
         // Entries applied in this turn are not visible in the store yet, so the stream sends them
@@ -226,6 +227,11 @@ extension PartitionReplica {
     private func send(_ batch: OutboundBatch, _ index: Int, to node: NodeID, _ turn: inout Turn)
         -> Bool
     {
+        precondition(self.feed.regions[index].backfill == nil, "changes follow the backfill")
+        precondition(
+            batch.start.index == self.feed.regions[index].stream.read.index,
+            "a batch starts at the read cursor of its stream"
+        )
         if let instant = batch.heldUntil { self.feed.regions[index].stream.hold(until: instant) }
         guard batch.cursor.index >= batch.plan.from else {
             if batch.heldUntil != nil || batch.isBlocked { return false }
@@ -373,6 +379,7 @@ extension PartitionReplica {
 
     /// Starts a full backfill, for example after the region lost changes that it had acknowledged.
     private func restartWithBackfill(_ index: Int, _ turn: inout Turn) {
+        precondition(self.raft.isLeader, "only a leader starts a backfill")
         let start = self.partition.storeCursor
         self.feed.regions[index].stream.restart(from: start)
         self.feed.regions[index].receipts = KeyRangeProgress()
@@ -424,6 +431,11 @@ extension PartitionReplica {
         of backfill: Backfill,
         _ turn: Turn
     ) throws(StoreError) -> Backfill.Chunk {
+        precondition(backfill.inFlight == nil, "one backfill chunk is in flight at a time")
+        precondition(
+            self.partition.keepsTombstonesCommitted,
+            "deletions leave tombstones before a backfill reads items"
+        )
         let read = try self.partition.backfillChunk(
             after: backfill.after,
             bytesMax: GroupLimits.batchBytes,

@@ -115,6 +115,7 @@ extension PartitionReplica {
 
     /// Removes the checkpoints of readers that the catalog no longer lists.
     private func removeUnusedCheckpoints(_ partition: Partition, _ turn: inout Turn) {
+        precondition(self.isReadyLeader, "only a ready leader removes checkpoints")
         for checkpoint in partition.readers.all
         where checkpoint.catalog <= self.readers.version
             && !self.readers.triggers.contains(checkpoint.reader)
@@ -171,6 +172,7 @@ extension PartitionReplica {
                 if isFull { break reading }
             }
         }
+        precondition(next >= position, "a shard iterator never moves back")
         page.hasMore = next.entry <= last
         page.next = isWhole && !page.hasMore ? nil : next
         return page

@@ -43,6 +43,8 @@ extension PartitionReplica {
 
     /// Returns whether the horizon is reached, and queries the regions that have not confirmed it.
     private func pollHorizon(_ turn: inout Turn) -> Bool {
+        precondition(!self.readers.hasLeavingRegion, "tombstones stay while a region leaves")
+        precondition(!self.lineage.awaitsRegions, "tombstones stay while a parent replicates")
         guard let horizon = self.horizon else { return false }
         let (inbound, range) = (self.partition.inbound, self.partition.range)
         let awaited = self.feed.regions.indices.filter {

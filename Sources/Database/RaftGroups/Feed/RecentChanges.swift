@@ -32,6 +32,10 @@ struct RecentChanges {
     }
 
     mutating func append(_ entry: RecentEntry) {
+        precondition(
+            self.entries.isEmpty || self.entries[self.count - 1].index + 1 == entry.index,
+            "recent entries have no gaps"
+        )
         self.entries.append(entry)
         self.bytes += entry.payload?.count ?? 0
     }
@@ -40,6 +44,10 @@ struct RecentChanges {
         guard count > 0 else { return }
         for entry in self.entries.prefix(count) { self.bytes -= entry.payload?.count ?? 0 }
         self.entries.removeFirst(count)
+        precondition(
+            self.entries.isEmpty ? self.bytes == 0 : self.bytes >= 0,
+            "the byte count covers only the cached entries"
+        )
     }
 
     /// Drops the oldest entries beyond the limits.
@@ -53,6 +61,7 @@ struct RecentChanges {
             count += 1
         }
         self.removeFirst(count)
+        precondition(self.bytes <= Self.bytesMax, "a trimmed cache is within its byte limit")
     }
 
     mutating func removeAll() {

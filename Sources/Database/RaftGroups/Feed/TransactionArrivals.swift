@@ -85,6 +85,8 @@ private struct TransactionRing {
     }
 
     private mutating func add(_ entry: TransactionArrivals.Entry) -> Int {
+        precondition(!self.contains(entry.transaction.id), "a transaction has one ring entry")
+        precondition(self.positions.count == self.ring.count, "every ring entry has a position")
         let position = self.ring.count < Self.entriesMax ? self.ring.count : self.next
         self.positions[entry.transaction.id] = position
         guard position < self.ring.count else {

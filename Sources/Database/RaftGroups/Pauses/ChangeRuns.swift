@@ -36,6 +36,7 @@ struct ChangeRuns {
 
     /// Adds a run that overlaps no other.
     mutating func insert(_ run: Run) {
+        precondition(run.before.changes < run.after.changes, "a run has at least one change")
         var (run, position) = (run, self.position(of: run.after.changes))
         if position < self.all.count, self.all[position].before.changes == run.after.changes {
             let next = self.all.remove(at: position)

@@ -62,6 +62,7 @@ struct EarlyChanges {
             self.batches.append(Batch(chunk: random.next() >> 1 | 1))
         }
         let last = self.batches.count - 1
+        precondition(!self.batches[last].isSent, "a batch does not change after it is sent")
         self.batches[last].changes.append(change)
         self.batches[last].runs
             .append(.init(before: before, after: after, lastEntry: logged.position.entry))
@@ -74,6 +75,10 @@ struct EarlyChanges {
         guard let index = self.batches.firstIndex(where: { $0.chunk == chunk }) else { return }
         self.batches[index].applied.raise(keys, to: 1)
         guard self.batches[index].applied.covers(range) else { return }
+        precondition(
+            self.batches[index].runs.count == self.batches[index].changes.count,
+            "a batch has one run per change"
+        )
         for run in self.batches.remove(at: index).runs {
             self.inFlight.remove(run.after.changes)
             self.delivered.insert(run)

@@ -26,6 +26,7 @@ extension PartitionReplica {
             self.feed.regions[index].early.batches[number].retryAt = turn.now + early.timeout
             self.feed.regions[index].early.batches[number].timeout =
                 min(2 * early.timeout, GroupTiming.backfillRetryMax)
+            precondition(!early.changes.isEmpty, "an early batch has at least one change")
             var batch = ChangeBatch(
                 source: turn.settings.region,
                 epoch: self.id.number,
@@ -69,6 +70,10 @@ extension PartitionReplica {
             scanned = entry
             return entry + 1
         }
+        precondition(
+            scanned >= self.feed.regions[index].early.scanned,
+            "the scan for unpaused changes only moves forward"
+        )
         self.feed.regions[index].early.scanned = scanned
         for change in found { self.feed.regions[index].early.enqueue(change, &turn.random) }
         if let heldUntil { self.feed.regions[index].stream.hold(until: heldUntil) }
@@ -79,6 +84,7 @@ extension PartitionReplica {
 
     /// Restores the early deliveries that a former leader recorded.
     func restoreEarlyChanges(_ reader: inout RegionReplicator) {
+        precondition(!reader.early.isActive, "only a new replicator restores early changes")
         guard let record = self.partition.readers[ReservedReader.region(reader.region)] else {
             return
         }

@@ -41,6 +41,7 @@ public struct Peers {
     ///
     /// Removed nodes are kept, because leases granted to them remain valid until they expire.
     public mutating func addNodes(from layout: ClusterLayout, now: Instant) {
+        precondition(self.connected.count == self.regions.count, "every node has a link state")
         for member in layout.members.dropFirst(self.regions.count) {
             self.regions.append(member.region)
             self.connected.append(false)

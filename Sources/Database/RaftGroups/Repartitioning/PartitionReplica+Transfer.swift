@@ -92,6 +92,7 @@ extension PartitionReplica {
     /// The children must have just responded, because the keys are unavailable from the close until
     /// they have the remaining changes.
     private func closeOrCheckpoint(_ reader: ChildTransfer, _ turn: inout Turn) {
+        precondition(reader.inFlight == nil, "a parent closes or checkpoints between batches")
         guard reader.phase == .following, self.partition.pending.stage == .open else { return }
         let isResponsive = reader.acknowledgedAt.map { turn.now.since($0) <= GroupTiming.transferInterval } == true
         if self.lineage.isClosing, reader.isCaughtUp, isResponsive,
@@ -113,6 +114,9 @@ extension PartitionReplica {
     ///
     /// An empty batch is sent too, as a heartbeat to the children.
     private func prepareTransferBatch(_ reader: ChildTransfer, _ turn: inout Turn) throws(StoreError) {
+        precondition(self.feed.transfer?.inFlight == nil, "a transfer has one batch in flight")
+        precondition(reader.phase != .transferred, "no batch follows the final state")
+        precondition(!self.lineage.children.isEmpty, "a transfer has a child to receive it")
         guard
             self.partition.stage == .closed
                 || self.partition.pending.stage == .open && reader.pausedUntil <= turn.now
@@ -158,6 +162,7 @@ extension PartitionReplica {
                 return !collector.isFull && index < last
             }
         }
+        precondition(collector.read <= max(read, last), "a transfer stops at its last entry")
         self.feed.transfer?.isCaughtUp = collector.read == last
         return partition.transferBatch(from: collector)
     }
@@ -177,6 +182,11 @@ extension PartitionReplica {
         guard var reader = self.feed.transfer, let flight = reader.inFlight,
             flight.parts.allSatisfy({ $0.state == .done })
         else { return }
+        precondition(flight.read >= reader.read, "the transfer cursor never moves back")
+        precondition(
+            flight.phase != .transferred || reader.phase == .following,
+            "a transfer follows the log before it completes"
+        )
         // A lagging transfer must not pause, or it would never catch up.
         let wasCopying = reader.phase != .following
         let rests = wasCopying || reader.isCaughtUp

@@ -66,6 +66,7 @@ extension PartitionReplica {
                     proposal = self.partition.backdated(proposal, to: time)
                 }
                 guard let index = try? self.propose(proposal, &turn) else { return nil }
+                precondition(index > session.written.index, "shared writes are logged in order")
                 session.written.index = index
                 outcome = .written(written)
             case .unchanged(let written, _): outcome = .written(written)

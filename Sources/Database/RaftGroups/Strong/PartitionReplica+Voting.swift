@@ -59,6 +59,7 @@ extension PartitionReplica {
 
     /// Submits content to the shared log; ``acceptsSubmissions`` must be true.
     public func submit(_ content: Submission.Content, _ ticket: WaiterTicket, _ turn: inout Turn) {
+        precondition(ticket.number != ArchiveFence.ticket, "the archive fence's ticket is reserved")
         turn.schedule.markDirty(self)
         if let rejection = self.voterSession!.voter.submit(content, ticket.number, now: turn.now) {
             turn.emit(.rejected(ticket, rejection))
@@ -158,6 +159,12 @@ extension PartitionReplica {
     private func makeVoterSession(_ quorum: FeedSubscribers.Quorum, _ stored: SharedLog, _ turn: inout Turn)
         -> VoterSession
     {
+        precondition(self.partition.isLeading, "only a leader votes for its region")
+        precondition(self.voterSession == nil, "a replica runs one voter at a time")
+        precondition(
+            stored.stage != .closed && stored.id == quorum.id,
+            "a voter starts from the stored log of its own quorum"
+        )
         var record = VoterRecord()
         (record.term, record.vote) = (Term(stored.term), stored.vote)
         (record.base, record.last) = (LogPosition(stored.base), LogPosition(stored.last))

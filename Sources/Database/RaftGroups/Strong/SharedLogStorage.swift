@@ -16,6 +16,8 @@ final class SharedLogStorage: LogStorage {
     }
 
     func add(_ entries: ArraySlice<Entry>, byCommand command: UInt64) {
+        precondition(!entries.isEmpty, "an append command has entries")
+        precondition(command > self.unstable.last?.command ?? 0, "commands are added in order")
         while let last = self.unstable.last, last.entry.index >= entries[entries.startIndex].index
         {
             self.unstable.removeLast()

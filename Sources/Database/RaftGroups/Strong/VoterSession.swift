@@ -98,6 +98,7 @@ final class VoterSession {
 
     /// Records that the first unproposed command was appended at `index`.
     func markProposed(at index: LogIndex) {
+        precondition(index > self.unstable.last ?? .zero, "voter commands are logged in order")
         self.unproposed.removeFirst()
         self.unstable.append(index)
     }
@@ -106,10 +107,12 @@ final class VoterSession {
     ///
     /// - Returns: The messages that may now be sent.
     func advance(applied: LogIndex, visible: UInt64) -> [(QuorumMessage, RegionID, NodeID?)] {
+        precondition(self.held.last?.commands != UInt64.max, "messages are fenced before release")
         let count = self.unstable.prefix { $0 <= applied }.count
         let ready = self.held.prefix { $0.commands <= self.stableCount + UInt64(count) }
         self.held.removeFirst(ready.count)
         let settled = self.unstable.prefix { $0.value <= visible }.count
+        precondition(settled <= count, "the store shows only applied commands")
         self.unstable.removeFirst(settled)
         self.stableCount += UInt64(settled)
         self.log.markStable(throughCommand: self.stableCount)
