@@ -11,7 +11,7 @@ extension Node {
     mutating func dispatch(_ event: Event) {
         switch event {
         case .tick, .message, .probe: break
-        default: self.timers.recordActivity(now: self.turn.now)
+        default: self.context.timers.recordActivity(now: self.context.turn.now)
         }
         switch event {
         case .operation(let operation, let origin): self.handleOperation(operation, from: origin)
@@ -19,147 +19,145 @@ extension Node {
             self.staleReads.requests[id] = .init(effect: effect, filter: filter)
             self.handleOperation(operation, from: .client(id))
         case .message(let message, let sender):
-            if self.outbox.isMember(sender) { self.receive(message, from: sender) }
+            if self.context.outbox.isMember(sender) { self.receive(message, from: sender) }
         case .connected(let node):
-            guard self.outbox.isMember(node) else { return }
-            self.turn.peers.connected(to: node)
+            guard self.context.outbox.isMember(node) else { return }
+            self.context.turn.peers.connected(to: node)
             self.handleConnectionOpened(node)
         case .inboundConnected(let node):
-            guard self.outbox.isMember(node) else { return }
-            self.turn.peers.liveness.inboundConnected(node)
+            guard self.context.outbox.isMember(node) else { return }
+            self.context.turn.peers.liveness.inboundConnected(node)
             self.failCalls(to: node)
             self.handleConnectionOpened(node)
-        case .disconnected(let node): if self.outbox.isMember(node) { self.handleConnectionClosed(node) }
+        case .disconnected(let node): if self.context.outbox.isMember(node) { self.handleConnectionClosed(node) }
         case .layout(let layout): self.applyLayout(layout)
         case .settings(let settings): self.applySettings(settings)
         case .tick: self.tick()
-        case .exactClock(let zero): self.turn.clocks.hybrid.setUnskewedOrigin(zero, now: self.turn.now)
+        case .exactClock(let zero): self.context.turn.clocks.hybrid.setUnskewedOrigin(zero, now: self.context.turn.now)
         case .probe(let node, let id):
-            self.outbox.send(.probe(id: id, sentAt: self.turn.now), to: node)
+            self.context.outbox.send(.probe(id: id, sentAt: self.context.turn.now), to: node)
         case .pauseReplication(let regions):
-            self.turn.peers.pausedRegions = regions
-            self.groups.applyReplicationPauses(&self.turn)
+            self.context.turn.peers.pausedRegions = regions
+            self.context.groups.applyReplicationPauses(&self.context.turn)
         case .pauseTables(let pauses):
-            self.turn.peers.pausedTables = pauses
-            self.groups.applyReplicationPauses(&self.turn)
+            self.context.turn.peers.pausedTables = pauses
+            self.context.groups.applyReplicationPauses(&self.context.turn)
         case .pauseFeeds(let pauses):
-            self.turn.pauses = pauses
-            for case let group? in self.groups.partitions { group.applyFeedPauses(&self.turn) }
-            self.triggers.step(self.catalog, self.groups, &self.turn, &self.outbox)
-        case .deliver(let number, let selection): self.deliver(selection, as: number)
+            self.context.turn.pauses = pauses
+            for case let group? in self.context.groups.partitions { group.applyFeedPauses(&self.context.turn) }
+            self.triggers.step(self.context.catalog, self.context.groups, &self.context.turn, &self.context.outbox)
+        case .deliver(let number, let selection): self.deliveryController.deliver(selection, as: number, &self.context)
         case .duplicateDeliveries(let rules): self.triggers.setDuplicateRules(rules)
-        case .deny(let tables): self.reconciler.deny(tables)
-        case .keys(let book): self.keys.update(book)
-        case .outdatedNode(let name): self.features.outdatedNode = name
-        case .drain(let node, let until): self.drain.begin(of: node, until: until)
+        case .deny(let tables): self.tables.reconciler.deny(tables)
+        case .keys(let book): self.tables.keys.update(book)
+        case .outdatedNode(let name): self.context.features.outdatedNode = name
+        case .drain(let node, let until): self.context.drain.begin(of: node, until: until)
         case .functionReturned(let call, let response):
             self.triggers.handleResponse(
                 call,
                 response,
-                self.catalog,
-                self.groups,
-                &self.turn,
-                &self.outbox
+                self.context.catalog,
+                self.context.groups,
+                &self.context.turn,
+                &self.context.outbox
             )
-        case .reshape(let reshaping): self.proposeRepartition(reshaping, cause: .hand)
-        case .findSplitPoint(let partition): self.autoSplit.requestSizeScan(self.groups[partition: partition])
+        case .reshape(let reshaping): self.tables.proposeRepartition(reshaping, cause: .hand, &self.context)
+        case .findSplitPoint(let partition): self.autoSplit.requestSizeScan(self.context.groups[partition: partition])
         case .startedTogether:
-            self.turn.peers.liveness.skipQuietPeriod()
-            for case let group? in self.groups.slots where group.campaignsFirst {
-                group.campaign(&self.turn)
+            self.context.turn.peers.liveness.skipQuietPeriod()
+            for case let group? in self.context.groups.slots where group.campaignsFirst {
+                group.campaign(&self.context.turn)
                 self.finishStep(of: group)
             }
-        case .rollShards(let shards): self.groups.rollShards(shards, &self.turn)
-        case .archive(let event): ArchiveController.handle(event, self.catalog, self.groups, &self.turn)
+        case .rollShards(let shards): self.context.groups.rollShards(shards, &self.context.turn)
+        case .archive(let event): ArchiveController.handle(event, self.context.catalog, self.context.groups, &self.context.turn)
         }
     }
 
     mutating func receive(_ message: Message, from sender: NodeID) {
-        if !message.isBackground { self.timers.recordActivity(now: self.turn.now) }
+        if !message.isBackground { self.context.timers.recordActivity(now: self.context.turn.now) }
         switch message {
         case .heartbeat(let sentAt, let boot):
             self.handleHeartbeat(from: sender, boot: boot)
-            self.outbox.send(.heartbeatResponse(sentAt: sentAt), to: sender)
-        case .heartbeatResponse(let sentAt): self.handleHeartbeatResponse(from: sender, sentAt: sentAt)
+            self.context.outbox.send(.heartbeatResponse(sentAt: sentAt), to: sender)
+        case .heartbeatResponse(let sentAt): self.membership.handleHeartbeatResponse(from: sender, sentAt: sentAt, &self.context)
         case .raft(let group, let from, let to, let raft):
             self.receiveRaft(group, from: from, to: to, raft)
-        case .join(let boot): self.handleJoinRequest(from: sender, boot: boot)
+        case .join(let boot): 
+// A node without its disk leads nothing. A replica that started following the old process
+        // after its last heartbeat could not detect the restart from the next heartbeat.
+        self.handleNodeRestarted(sender)
+self.membership.handleJoinRequest(from: sender, boot: boot, &self.context)
         case .joinResponse(let incarnation, let boot): self.handleJoinResponse(incarnation: incarnation, boot: boot)
-        case .snapshotChunk(let chunk): self.receive(chunk)
+        case .snapshotChunk(let chunk): self.snapshots.receiveChunk(chunk, &self.rebalancer, &self.replicas, &self.context)
         case .snapshotReceived(let group, let from, let stream, let sequence):
-            self.handleSnapshotAck(group, from: from, stream: stream, sequence: sequence)
+            self.snapshots.handleSnapshotAck(group, from: from, stream: stream, sequence: sequence, &self.rebalancer, &self.context)
         case .operation:
             preconditionFailure("hosts decode operations and pass them as events")
         case .operationResponse(let number, let response):
-            guard let call = self.requests.removeCall(number, sentTo: sender) else { return }
-            self.handleForwardedResponse(call, response)
+            guard let call = self.context.requests.removeCall(number, sentTo: sender) else { return }
+            self.completeCall(call, with: response)
         case .statementRequest(let call, let request):
             self.handleStatementRequest(request, from: sender, call: call)
         case .work(let call, let partition, let work):
             self.receive(work, partition, .peer(sender, call: call))
         case .workDone(let number, let result):
-            guard let call = self.requests.removeCall(number, sentTo: sender) else { return }
+            guard let call = self.context.requests.removeCall(number, sentTo: sender) else { return }
             self.handleWorkResult(call, result)
         case .catalogFence(let call):
-            self.handleCatalogFence(from: sender, call: call)
+            RequestForwarder.handleCatalogFence(from: sender, call: call, &self.context)
         case .catalogFenced(let number, let index):
-            guard let call = self.requests.removeCall(number, sentTo: sender) else { return }
+            guard let call = self.context.requests.removeCall(number, sentTo: sender) else { return }
             self.handleFenceResponse(call, index: index)
-        case .partitionReady(let table, let partition):
-            self.handlePartitionReady(table, partition)
-        case .partitionReport(let table, let report):
-            self.handleReport(report, of: table)
-        case .partitionLost(let table, let partition):
-            guard self.catalog.table(table) != nil else { return }
-            self.reconciler.recordLost(partition, of: table, by: sender)
+        case .partitionReady, .partitionReport, .partitionLost, .moveReport, .lineage, .partitionLoad, .capacity: self.receiveReport(message, from: sender) 
         case .partitionEnded(let partition): self.handlePartitionEnded(partition)
-        case .moveReport(let partition, let since, let isDone):
-            guard let move = self.catalog.moves[partition], move.since == since else { return }
-            self.rebalancer.rounds.recordProgress(of: move, isDone: isDone, now: self.turn.now)
-        case .lineage(let report): self.handleLineageReport(report)
-        case .partitionLoad(let report): self.autoSplit.policy.record(report, from: sender, now: self.turn.now)
-        case .capacity(let update): self.handleCapacityUpdate(update, from: sender)
+        
         case .quorum(let envelope): self.receive(envelope)
-        case .survive(let partition, let log): self.proposeSurvivor(partition, log: log)
-        case .replicate(let batch): self.receive(batch)
-        case .replicated(let response): self.receive(response)
-        case .globalTable(let notice): self.receive(notice)
-        case .globalTableResponse(let response): self.receive(response)
+        case .survive(let partition, let log): self.tables.proposeSurvivor(partition, log: log, &self.context)
+        case .replicate(let batch): self.replicator.receiveBatch(batch, &self.context)
+        case .replicated(let response): self.replicator.handleBatchResponse(response, &self.context)
+        case .globalTable(let notice): self.tables.handleSyncRequest(notice, &self.context)
+        case .globalTableResponse(let response): if let (action, request) = self.tables.handleSyncResponse(response, &self.context) { self.perform(action, for: request) }
         case .probe(let id, let sentAt):
-            let response = Message.probeResponse(id: id, sentAt: sentAt, arrivedAt: self.turn.now)
-            self.outbox.send(response, to: sender)
+            let response = Message.probeResponse(id: id, sentAt: sentAt, arrivedAt: self.context.turn.now)
+            self.context.outbox.send(response, to: sender)
         case .probeLoad, .clockReading, .trace:
             break
         case .probeResponse(let id, let sentAt, let arrivedAt):
-            self.outbox.add(
+            self.context.outbox.add(
                 .probed(
                     sender,
                     id: id,
                     sentAt: sentAt,
                     arrivedAt: arrivedAt,
-                    returnedAt: self.turn.now
+                    returnedAt: self.context.turn.now
                 )
             )
         }
     }
 
-    private mutating func handleLineageReport(_ report: LineageReport) {
-        let (now, wall) = (self.turn.now, self.turn.wall)
-        guard self.catalogLeader == self.settings.id,
-            let command = self.repartitions.handleReport(report, self.catalog, now: now, wall: wall)
-        else { return }
-        self.proposeToCatalog(.lineage(command), .internalChange)
-    }
-
-    private mutating func handleHeartbeatResponse(from sender: NodeID, sentAt: Instant) {
-        let now = self.turn.now
-        self.turn.peers.liveness.recordHeartbeatResponse(from: sender, sentAt: sentAt, now: now)
-        // With a slow round trip, the lease could lapse between an idle node's heartbeats.
-        if now.since(sentAt) > NodeTiming.heartbeat { self.timers.recordActivity(now: now) }
-    }
+/// Passes a peer's periodic report to the component that collects it.
+private mutating func receiveReport(_ message: Message, from sender: NodeID) {
+switch message {
+case .partitionReady(let table, let partition):
+            self.tables.handlePartitionReady(table, partition, &self.context)
+        case .partitionReport(let table, let report):
+            self.tables.handleReport(report, of: table, &self.context)
+        case .partitionLost(let table, let partition):
+            guard self.context.catalog.table(table) != nil else { return }
+            self.tables.reconciler.recordLost(partition, of: table, by: sender)
+case .moveReport(let partition, let since, let isDone):
+            guard let move = self.context.catalog.moves[partition], move.since == since else { return }
+            self.rebalancer.rounds.recordProgress(of: move, isDone: isDone, now: self.context.turn.now)
+        case .lineage(let report): self.tables.handleLineageReport(report, &self.context)
+        case .partitionLoad(let report): self.autoSplit.policy.record(report, from: sender, now: self.context.turn.now)
+        case .capacity(let update): self.context.handleCapacityUpdate(update, from: sender)
+default: preconditionFailure("the message is not a report")
+}
+}
 
     private mutating func handleHeartbeat(from sender: NodeID, boot: UInt64) {
-        switch self.turn.peers.liveness.recordHeartbeat(from: sender, boot: boot, now: self.turn.now) {
+        switch self.context.turn.peers.liveness.recordHeartbeat(from: sender, boot: boot, now: self.context.turn.now) {
         case .none: break
         case .restarted:
             self.handleNodeRestarted(sender)
@@ -171,84 +169,75 @@ extension Node {
 
     /// Handles a new connection in either direction; messages on the previous one may be lost.
     private mutating func handleConnectionOpened(_ node: NodeID) {
-        let region = self.settings.layout.member(node).region
+        let region = self.context.settings.layout.member(node).region
         // Chunks were lost with the previous connection, so the receiver has abandoned the
         // snapshot.
-        for stream in self.outgoingSnapshots.ids(where: { $0.peer.node == node }) {
-            self.endSnapshot(stream, succeeded: false)
+        for stream in self.snapshots.outgoingSnapshots.ids(where: { $0.peer.node == node }) {
+            self.snapshots.endSnapshot(stream, succeeded: false, &self.context)
         }
-        for case let group? in self.groups.slots {
-            guard region == self.settings.region else {
-                (group as? PartitionReplica)?.handleLinkReset(to: region, &self.turn)
+        for case let group? in self.context.groups.slots {
+            guard region == self.context.settings.region else {
+                (group as? PartitionReplica)?.handleLinkReset(to: region, &self.context.turn)
                 continue
             }
-            group.abandonSnapshot(from: node, &self.turn)
-            if group.handleConnectionReset(node, &self.turn) { self.finishStep(of: group) }
+            group.abandonSnapshot(from: node, &self.context.turn)
+            if group.handleConnectionReset(node, &self.context.turn) { self.finishStep(of: group) }
         }
     }
 
     mutating func handleConnectionClosed(_ node: NodeID) {
-        self.turn.peers.disconnected(from: node, now: self.turn.now)
+        self.context.turn.peers.disconnected(from: node, now: self.context.turn.now)
         self.failCalls(to: node)
-        let region = self.settings.layout.member(node).region
-        guard region != self.settings.region else { return }
+        let region = self.context.settings.layout.member(node).region
+        guard region != self.context.settings.region else { return }
         // Batches in flight to a leader on that node may be lost.
-        for case let group? in self.groups.partitions where group.replicates(to: node) {
-            group.handleLinkReset(to: region, &self.turn)
+        for case let group? in self.context.groups.partitions where group.replicates(to: node) {
+            group.handleLinkReset(to: region, &self.context.turn)
         }
     }
 
     /// Runs timers and periodic work; `planTick` must request a tick for each step that has any.
-    mutating func tick() {
-        self.timers.tick(now: self.turn.now)
-        if self.turn.peers.liveness.unresponsiveCount(now: self.turn.now) > 0 {
-            self.timers.recordActivity(now: self.turn.now)
-        }
-        if self.timers.claimDueHeartbeat(now: self.turn.now) {
-            // An isolated node still requests responses, but no lease.
-            let isIsolated = self.turn.peers.liveness.isIsolated(now: self.turn.now)
-            if isIsolated { self.turn.peers.liveness.recordLeaselessHeartbeat(now: self.turn.now) }
-            let boot = isIsolated ? 0 : self.boot
-            for peer in self.turn.peers.liveness.peers {
-                self.outbox.send(.heartbeat(sentAt: self.turn.now, boot: boot), to: peer.node)
-            }
-        }
-        for node in self.turn.peers.liveness.newlyLost(now: self.turn.now) {
+    private mutating func tick() {
+        self.context.timers.tick(now: self.context.turn.now)
+        self.membership.sendHeartbeats(&self.context)
+        for node in self.context.turn.peers.liveness.newlyLost(now: self.context.turn.now) {
             self.handleNodeLost(node)
         }
         self.tickGroups()
-        if self.drain.isDraining(self.settings.id, now: self.turn.now) { self.transferAllLeaderships() }
+        if self.context.drain.isDraining(self.context.settings.id, now: self.context.turn.now) { self.transferAllLeaderships() }
         self.retryParked()
         self.retryCoordinators()
-        if self.staleReads.lookups.count > 0 { self.retryLookups() }
-        if !self.exchanged.isEmpty, !self.timers.isEager(now: self.turn.now) {
-            self.exchanged = EagerTableSync()
+        if self.staleReads.lookups.count > 0 { 
+for id in self.staleReads.lookups.ids(where: { _ in true }) { self.resumeLookup(id) }
+ }
+        if !self.tables.eagerSync.isEmpty, !self.context.timers.isEager(now: self.context.turn.now) {
+            self.tables.eagerSync = EagerTableSync()
         }
-        self.recordTokens()
+        self.workExecutor.recordTokens(&self.context)
         self.expireCalls()
-        self.expireSnapshots()
+        self.snapshots.expireSnapshots(&self.context)
         self.advanceMoves()
-        self.retryHeldBatches()
-        self.releaseThrottledBatches()
-        if self.admission.isThrottling { self.sendCapacityUpdates() }
-        self.tickFeeds()
-        self.triggers.tick(self.timers, self.catalog, self.groups, &self.turn, &self.outbox)
-        self.sweepExpired()
+        self.replicator.retryHeldBatches(&self.context)
+        self.replicator.releaseThrottledBatches(&self.context)
+        if self.context.admission.isThrottling { self.context.sendCapacityUpdates() }
+        ReplicaMaintenance.tickFeeds(&self.context)
+        self.triggers.tick(self.context.timers, self.context.catalog, self.context.groups, &self.context.turn, &self.context.outbox)
+        ReplicaMaintenance.sweepExpired(&self.context)
         self.tickAutoSplit()
-        if self.timers.isDue(every: NodeTimers.round) {
-            if self.identity == nil { self.sendJoinRequests() }
+        if self.context.timers.isDue(every: NodeTimers.round) {
+            if self.context.identity == nil { self.membership.sendJoinRequests(&self.context) }
             self.reconcile()
-            if self.timers.isDue(every: NodeTimers.longRound) {
+            if self.context.timers.isDue(every: NodeTimers.longRound) {
                 self.reconcileMembers()
                 self.sweepTombstones()
-                for case let group? in self.groups.slots {
-                    (group as? PartitionReplica)?.resumeTransfer(&self.turn)
-                    group.scheduleCompaction(&self.turn)
+                for case let group? in self.context.groups.slots {
+                    (group as? PartitionReplica)?.resumeTransfer(&self.context.turn)
+                    group.scheduleCompaction(&self.context.turn)
                 }
                 self.recoverTransactions()
             }
             self.resumeFencedRequests()
-            self.timers.needsRounds = self.needsRounds()
+            self.context.timers.needsRounds = self.tables.needsRounds(&self.context)
         }
     }
 }

@@ -98,18 +98,18 @@ public struct NodeLoop: ~Copyable {
 
     /// Returns the local progress of an archive, or nil if its table is unknown.
     public func report(onArchive id: UInt64) -> ArchiveReport? {
-        ArchiveController.report(on: id, self.node.catalog, self.node.groups)
+        ArchiveController.report(on: id, self.node.context.catalog, self.node.context.groups)
     }
 
     /// Returns whether a function invocation may start.
     ///
     /// It may not if the partition could have a new leader, which may have delivered newer changes.
     public func mayBegin(call: UInt64, now: Instant) -> Bool {
-        self.node.triggers.mayBegin(call, self.node.groups, self.node.turn.peers, now: now)
+        self.node.triggers.mayBegin(call, self.node.context.groups, self.node.context.turn.peers, now: now)
     }
 
     private mutating func cancelUnleasedInvocations(now: Instant) {
-        let bug = self.node.settings.bug
+        let bug = self.node.context.settings.bug
         guard bug != .callWithoutLease, bug != .callAfterStall else { return }
         for index in self.effects.indices.reversed() {
             guard case .invokeFunction(let call) = self.effects[index],

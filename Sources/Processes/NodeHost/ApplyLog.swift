@@ -72,7 +72,7 @@ final class ApplyLog {
                 partition: record.initialPartition.number,
                 sequence: record.index,
                 key: names.key(
-                    Self.keyText(record.key, node.keySchema(of: record.partition)),
+                    Self.keyText(record.key, node.reporter.keySchema(of: record.partition)),
                     table: record.table
                 ),
                 write: record.write.map { .write(names.write($0)) } ?? .unknown,
@@ -93,7 +93,7 @@ final class ApplyLog {
         var names = HistoryNames(regions: self.header.regions)
         let nodeName = names.node(self.node)
         for record in records {
-            let key = Self.keyText(record.key, node.keySchema(of: record.partition))
+            let key = Self.keyText(record.key, node.reporter.keySchema(of: record.partition))
             let delivery = TriggerDeliveryEvent(
                 of: HistoryTimestamp(record.timestamp),
                 key: names.key(key, table: record.table),
@@ -112,13 +112,13 @@ final class ApplyLog {
     func append(_ records: [SweepRecord], now: UInt64, _ node: borrowing Node) {
         guard self.file.failure == nil, !records.isEmpty else { return }
         for record in records {
-            guard let table = node.tableName(of: record.partition) else { continue }
+            guard let table = node.reporter.tableName(of: record.partition) else { continue }
             var names = HistoryNames(regions: self.header.regions)
             // Other nodes and the gateway count their operations from 1.
             let number = XXHash64.hash(record.key.bytes, seed: record.timestamp.time) | 1 << 63
             let write = "expired-\(record.timestamp.time)-\(record.timestamp.region.rank)"
             let key = names.key(
-                Self.keyText(record.key.bytes, node.keySchema(of: record.partition)),
+                Self.keyText(record.key.bytes, node.reporter.keySchema(of: record.partition)),
                 table: table
             )
             let found = record.write.map { names.write($0) }
@@ -157,7 +157,7 @@ final class ApplyLog {
 
     /// Adds the current items of the node's replicas as their final states.
     func appendFinalStates(of node: borrowing Node, from store: any Store) throws(StoreError) {
-        for location in node.hostedPartitions {
+        for location in node.reporter.hostedPartitions {
             try store.scan(
                 .item,
                 from: PartitionKeys.prefix(location.partition),

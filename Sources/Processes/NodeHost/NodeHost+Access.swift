@@ -12,7 +12,7 @@ import Topology
 extension NodeHost {
     func accessReport(_ request: NodeAPI.AccessRequest) -> NodeAPI.Access {
         let named = request.table.flatMap { name in
-            request.stream.flatMap { self.core.node.table(named: name, withStream: $0) }
+            request.stream.flatMap { self.core.node.reporter.table(named: name, withStream: $0) }
                 ?? self.core.node.table(named: name)
         }
         let table =

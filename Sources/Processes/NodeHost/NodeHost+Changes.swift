@@ -18,8 +18,8 @@ struct SerializedChanges {
 extension NodeHost {
     /// Serializes the report only if it has changed, which on an idle node it has not.
     func serveChanges(_: NoParameters, _ reply: RouteReply<NodeAPI.Changes>) {
-        let (report, disk) = (self.core.node.replicationProgress(now: self.now), self.diskStatus)
-        guard self.core.node.knownTriggers.isEmpty else {
+        let (report, disk) = (self.core.node.reporter.replicationProgress(now: self.now), self.diskStatus)
+        guard self.core.node.reporter.knownTriggers.isEmpty else {
             var message = self.message(report)
             message.triggers = self.triggerProgress
             return reply.send(message)

@@ -11,7 +11,7 @@ extension NodeHost {
         let partition = request.partition
         let entries: [ConflictLedgerEntry]?
         do throws(StoreError) {
-            entries = try self.core.node.conflicts(
+            entries = try self.core.node.reporter.conflicts(
                 of: PartitionID(partition),
                 after: request.after ?? 0,
                 max: NodeLimits.conflictsMax

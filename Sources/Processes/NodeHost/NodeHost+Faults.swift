@@ -61,7 +61,7 @@ extension NodeHost {
         let filter = ChangeFilter(table: request.table, destination: request.destination)
         let list: PendingList
         do throws(StoreError) {
-            list = try self.core.node.pendingChanges(filter, limit: limit, now: self.now)
+            list = try self.core.node.reporter.pendingChanges(filter, limit: limit, now: self.now)
         } catch {
             throw APIError(500, error.message)
         }

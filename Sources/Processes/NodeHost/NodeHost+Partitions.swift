@@ -9,7 +9,7 @@ import Topology
 /// Reports key ranges and their load, and executes an operator's splits and merges.
 extension NodeHost {
     func partitions(_ request: NodeAPI.PartitionsRequest) -> NodeAPI.Partitions {
-        let reports = self.core.node.partitioningReports(of: request.table, now: self.now)
+        let reports = self.core.node.reporter.partitioningReports(of: request.table, now: self.now)
         let limits = self.core.node.settings.splits ?? SplitLimits()
         return .init {
             $0.catalogVersion = self.core.node.catalogVersion
@@ -26,7 +26,7 @@ extension NodeHost {
 
     /// Returns the load measurement period; inlining this crashes the Swift 6.3 optimizer.
     @inline(never) private static func loadPeriod(of node: borrowing Node) -> Nanoseconds? {
-        node.loadPeriod
+        node.reporter.loadPeriod
     }
 
     func findSplitPoint(_ request: NodeAPI.SurveyRequest) -> Acknowledgment {
@@ -48,7 +48,7 @@ extension NodeHost {
         guard self.core.node.catalogLeader == self.member.id else {
             throw APIError(503, "this node does not lead the catalog")
         }
-        if let rejection = self.core.node.rejection(of: reshaping) {
+        if let rejection = self.core.node.reporter.rejection(of: reshaping) {
             throw APIError(409, rejection.rawValue)
         }
         self.submit(.reshape(reshaping))
@@ -92,7 +92,7 @@ extension NodeHost {
             ($0.fromKey, $0.toKey) = Self.boundaryKeys(of: partition.range, notation: notation)
             $0.id = partition.id.number
             $0.nodes = partition.replicas.map { self.name(of: $0.node) }
-            guard let hot = self.core.node.hotPartition(partition.id) else { return }
+            guard let hot = self.core.node.reporter.hotPartition(partition.id) else { return }
             ($0.hotForNs, $0.obstacle) = (self.now.since(hot.since), .some(hot.blocker?.rawValue))
         }
     }

@@ -23,7 +23,7 @@ extension NodeHost {
     private func storedItem(_ wanted: NodeAPI.PeekRequest.Item) -> NodeAPI.Peek.Item? {
         let now = self.now
         guard let key = try? ItemJSON.read(wanted.key.serialized()),
-            let led = self.core.node.peek(at: key, of: wanted.table, now: now)
+            let led = self.core.node.reporter.peek(at: key, of: wanted.table, now: now)
         else { return nil }
         guard let record = led else { return .init { $0.item = .null } }
         return .init {

@@ -10,12 +10,12 @@ extension NodeHost {
 
     func replicaReport(_ request: NodeAPI.CopiesRequest) -> NodeAPI.Copies {
         let now = self.now
-        let led = self.core.node.groupRedundancy(now: now)
+        let led = self.core.node.reporter.groupRedundancy(now: now)
         return .init {
             $0.incarnation = self.core.node.incarnation
             $0.catalogVersion = self.core.node.catalogVersion
-            ($0.groups, $0.led) = (self.core.node.groupIDs.map(\.number), led.map(\.id.number))
-            $0.refills = self.core.node.rebuildProgress(in: led).map(self.message)
+            ($0.groups, $0.led) = (self.core.node.reporter.groupIDs.map(\.number), led.map(\.id.number))
+            $0.refills = self.core.node.reporter.rebuildProgress(in: led).map(self.message)
             if let nodes = request.losing?.split(separator: ",").compactMap(self.nodeID) {
                 let alive = (request.alive ?? "").split(separator: ",").compactMap(self.parseReplicaID)
                 let lost = led.map { $0.corrected(by: alive) }.filter {
@@ -27,7 +27,7 @@ extension NodeHost {
                 }
             }
             $0.accounts = request.groups?.split(separator: ",").compactMap { UInt64($0) }
-                .compactMap { self.core.node.leadershipStatus(of: PartitionID($0), now: now) }
+                .compactMap { self.core.node.reporter.leadershipStatus(of: PartitionID($0), now: now) }
                 .map(self.message)
         }
     }
@@ -58,7 +58,7 @@ extension NodeHost {
             $0.condition != .inSync && !nodes.contains($0.replica.node)
         }
         return .init {
-            ($0.id, $0.name) = (group.id.number, self.core.node.name(of: group.id))
+            ($0.id, $0.name) = (group.id.number, self.core.node.reporter.name(of: group.id))
             ($0.items, $0.changing) = (group.items, group.isChanging || group.isMoving)
             ($0.left, $0.needed) = (group.inSyncVoterCount(excluding: nodes), group.majority)
             $0.lacking = lacking.map { copy in
@@ -72,7 +72,7 @@ extension NodeHost {
 
     private func message(_ account: GroupLeadershipStatus) -> NodeAPI.Copies.Account {
         .init {
-            ($0.id, $0.name) = (account.id.number, self.core.node.name(of: account.id))
+            ($0.id, $0.name) = (account.id.number, self.core.node.reporter.name(of: account.id))
             ($0.leader, $0.held) = (account.leader.map(self.name(of:)), account.isHosted)
             $0.silentMs = account.leaderlessFor.map { $0 / 1_000_000 }
             $0.voters = account.voters.map { voter in

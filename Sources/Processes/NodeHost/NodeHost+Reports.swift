@@ -17,12 +17,12 @@ extension NodeHost {
         let (now, own) = (self.now, self.region.name)
         var report = NodeAPI.Lag()
         for seconds in Self.lagWindows {
-            for lag in self.core.node.inboundLag(lastSeconds: seconds, now: now) {
+            for lag in self.core.node.reporter.inboundLag(lastSeconds: seconds, now: now) {
                 var entry = self.inboundLag(lag.histogram, of: lag.table, from: lag.source, seconds: seconds)
                 entry.untilSent = Self.buckets(lag.untilSent)
                 report.inbound.append(entry)
             }
-            for lag in self.core.node.indexLag(lastSeconds: seconds, now: now) {
+            for lag in self.core.node.reporter.indexLag(lastSeconds: seconds, now: now) {
                 let name = "\(lag.table)/\(lag.index)"
                 let entry = self.inboundLag(lag.histogram, of: name, from: self.member.region, seconds: seconds)
                 report.indexes.inbound.append(entry)
@@ -36,7 +36,7 @@ extension NodeHost {
                 report.indexes.outbound.append(backlog)
             }
         }
-        report.outbound = self.core.node.outboundLag(now: now).map { lag in
+        report.outbound = self.core.node.reporter.outboundLag(now: now).map { lag in
             .init {
                 ($0.table, $0.source) = (lag.table, own)
                 $0.destination = self.name(ofRegion: lag.destination)
@@ -69,7 +69,7 @@ extension NodeHost {
 
     func digests(_ request: NodeAPI.DigestsRequest) throws(APIError) -> NodeAPI.Digests {
         let now = self.now
-        guard let digests = self.core.node.digests(of: request.table, now: now) else {
+        guard let digests = self.core.node.reporter.digests(of: request.table, now: now) else {
             throw APIError(404, "no table '\(request.table)' in this region")
         }
         return .init { $0.partitions = digests.map(self.message) }
@@ -83,7 +83,7 @@ extension NodeHost {
         }
         let slice: (keys: [DigestKey], next: KeyBoundary?)?
         do throws(StoreError) {
-            slice = try self.core.node.digestKeys(keys, of: PartitionID(request.partition))
+            slice = try self.core.node.reporter.digestKeys(keys, of: PartitionID(request.partition))
         } catch {
             throw APIError(500, error.message)
         }

@@ -8,7 +8,7 @@ import Primitives
 extension NodeHost {
     func ringReport(_ request: NodeAPI.RingRequest) -> NodeAPI.Ring {
         let now = self.now
-        let ring = self.core.node.ringStatus(now: now)
+        let ring = self.core.node.reporter.ringStatus(now: now)
         return .init {
             $0.pid = getpid()
             ($0.adoptedVersion, $0.catalogVersion) = (ring.adoptedVersion, ring.catalogVersion)
@@ -17,7 +17,7 @@ extension NodeHost {
             ($0.movesLeft, $0.bytesReceived) = (ring.movesLeft, ring.bytesReceived)
             ($0.leads, $0.leadsForOthers) = (ring.leads, ring.leadsForOthers)
             $0.mayStop = ring.mayStop
-            $0.heardByAll = self.core.node.reachability(now: now) == .byAll
+            $0.heardByAll = self.core.node.reporter.reachability(now: now) == .byAll
             $0.waitsFor = ring.waitsFor.map(self.name(of:))
             $0.members = ring.members.map { member in
                 .init {
@@ -27,7 +27,7 @@ extension NodeHost {
                 }
             }
             guard request.groups != nil else { return }
-            $0.groups = self.core.node.placedGroups.map { group in
+            $0.groups = self.core.node.reporter.placedGroups.map { group in
                 .init { ($0.token, $0.nodes) = (group.token, group.nodes.map(\.index)) }
             }
         }

@@ -12,7 +12,7 @@ import Topology
 /// Builds the node's status report.
 extension NodeHost {
     func status(_: NoParameters) -> NodeAPI.Status {
-        let report = self.core.node.status(now: self.now)
+        let report = self.core.node.reporter.status(now: self.now)
         let usage = ProcessUsage.current()
         // Skew is measured by the difference of these two, so they are read back to back.
         let now = self.loop.now

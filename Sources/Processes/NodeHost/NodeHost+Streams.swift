@@ -9,7 +9,7 @@ extension NodeHost {
     func streams(_: NoParameters) -> NodeAPI.Streams {
         .init {
             $0.catalogVersion = self.core.node.catalogVersion
-            $0.streams = self.core.node.streamReports(now: self.now).map(Self.message)
+            $0.streams = self.core.node.reporter.streamReports(now: self.now).map(Self.message)
         }
     }
 

@@ -16,7 +16,7 @@ extension NodeHost {
     func tables(_: NoParameters) -> NodeAPI.TableDescriptions {
         .init {
             $0.catalogVersion = self.core.node.catalogVersion
-            $0.tables = self.core.node.tableOverviews(now: self.now).map(Self.message)
+            $0.tables = self.core.node.reporter.tableOverviews(now: self.now).map(Self.message)
         }
     }
 
@@ -49,7 +49,7 @@ extension NodeHost {
         else { return history }
         history.key = Self.json(key.keyItem(table.schema))
         do throws(StoreError) {
-            let versions = try self.core.node.versions(of: key, in: table.id, now: self.now)
+            let versions = try self.core.node.reporter.versions(of: key, in: table.id, now: self.now)
             history.current = versions?.current.map(self.version)
             history.versions = versions?.all.prefix(Self.versionsMax).map(self.version)
         } catch {

@@ -9,7 +9,7 @@ import Topology
 /// Reports the transactions that the node has coordinated or received.
 extension NodeHost {
     func transactions(_: NoParameters) -> NodeAPI.Transactions {
-        let report = self.core.node.transactionReport(now: self.now)
+        let report = self.core.node.reporter.transactionReport(now: self.now)
         let startedAt = SkewedClock.wallTimeAtZero(origin: self.loop.origin) &+ self.startedAt
         return .init {
             ($0.region, $0.startedAtNs) = (self.region.name, startedAt)

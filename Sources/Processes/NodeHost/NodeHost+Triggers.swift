@@ -12,13 +12,13 @@ extension NodeHost {
         return .init {
             ($0.triggers, $0.readers) = (progress.triggers, progress.readers)
             ($0.region, $0.catalogVersion) = (self.region.name, self.core.node.catalogVersion)
-            $0.calls = self.core.node.triggerJournal.entries.map(self.message)
+            $0.calls = self.core.node.reporter.triggerJournal.entries.map(self.message)
         }
     }
 
     var triggerProgress: NodeAPI.TriggerProgress {
         .init {
-            $0.triggers = self.core.node.knownTriggers.map { known in
+            $0.triggers = self.core.node.reporter.knownTriggers.map { known in
                 let settings = known.description.trigger.settings
                 return .init {
                     ($0.id, $0.table) = (known.description.id.text, known.description.stream.table)
@@ -28,7 +28,7 @@ extension NodeHost {
                     $0.warnings = self.warnings(about: known.description.trigger)
                 }
             }
-            $0.readers = self.core.node.triggerReports(now: self.now).map(self.message)
+            $0.readers = self.core.node.reporter.triggerReports(now: self.now).map(self.message)
         }
     }
 

@@ -12,13 +12,13 @@ extension NodeHost {
                 self.core.node.takeUsage(withKeys: request.keys == true),
                 self.server.takeRequestCounts(),
                 regionName: { self.topology.region($0).name },
-                tableName: { self.core.node.tableName(of: $0) }
+                tableName: { self.core.node.reporter.tableName(of: $0) }
             )
         }
         let response = self.usagePages.response(
             boot: self.startedAt,
             catalogVersion: self.core.node.catalogVersion,
-            backfills: self.core.node.indexBackfillProgress(now: self.now)
+            backfills: self.core.node.reporter.indexBackfillProgress(now: self.now)
         )
         reply.send(encoded: response)
     }
@@ -26,7 +26,7 @@ extension NodeHost {
     func resources(_: NoParameters) -> NodeAPI.Resources {
         .init {
             $0.catalogVersion = self.core.node.catalogVersion
-            $0.resources = self.core.node.resourceReports().map(Self.message)
+            $0.resources = self.core.node.reporter.resourceReports().map(Self.message)
         }
     }
 

@@ -263,7 +263,7 @@ public final class NodeHost {
                 address: "127.0.0.1:\(self.port(self.region.port))"
             ),
             bytesRead: { [unowned self] in self.disk.bytesRead },
-            reachability: { [unowned self] in self.core.node.reachability(now: self.now) },
+            reachability: { [unowned self] in self.core.node.reporter.reachability(now: self.now) },
             onOperation: { [unowned self] operation, id in
                 self.reportOutdatedNode(before: operation)
                 guard let rejection = self.formatRejection(of: operation) else {

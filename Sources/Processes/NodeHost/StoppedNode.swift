@@ -62,7 +62,7 @@ public enum StoppedNode {
             let node = try Node(settings: settings, storage: disk.storage, now: .zero)
             return Catalog(
                 version: node.catalogVersion,
-                tables: node.status(now: .zero).tables.map { table in
+                tables: node.reporter.status(now: .zero).tables.map { table in
                     let regions = table.replicas.map { settings.layout.name(of: $0) }
                     return (table.name, regions, node.table(named: table.name)?.isStrong == true)
                 }

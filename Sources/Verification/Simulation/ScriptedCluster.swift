@@ -210,7 +210,7 @@ public final class ScriptedCluster: WorldObserver {
     public func leaders(of table: String, in region: Int) -> [Int: Int] {
         var found: [Int: Int] = [:]
         for machine in self.world.machines(in: region) {
-            for digest in machine.process?.loop.node.digests(of: table) ?? []
+            for digest in machine.process?.loop.node.reporter.digests(of: table) ?? []
             where digest.isLeader { found[digest.position] = machine.index }
         }
         return found

@@ -39,7 +39,7 @@ extension SimulationRun {
     func createTrigger(_ region: Int) {
         guard self.table.stream != nil, !self.hasFailed else { return }
         let machine = self.world.machines(in: region)[0]
-        guard let stream = machine.process?.loop.node.stream(of: WorkloadRequestBuilder.table) else {
+        guard let stream = machine.process?.loop.node.reporter.stream(of: WorkloadRequestBuilder.table) else {
             return self.fail(.liveness, "region \(region) has no stream")
         }
         // Use a separate generator, so that no other draw is shifted.
@@ -76,7 +76,7 @@ extension SimulationRun {
         var isSettled = self.world.listed.allSatisfy(\.isAlive)
         for machine in self.world.machines where machine.isAlive {
             let table = WorkloadRequestBuilder.table
-            guard let records = machine.process!.loop.node.indexRecords(of: table) else {
+            guard let records = machine.process!.loop.node.reporter.indexRecords(of: table) else {
                 isSettled = false
                 continue
             }

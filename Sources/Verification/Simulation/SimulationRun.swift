@@ -234,7 +234,7 @@ final class SimulationRun: WorldObserver {
             let key = try? ItemKey(forms.plan.schema, keyAttributes: forms.keys[number])
         else { return nil }
         return self.world.machines(in: region).first { machine in
-            let replicas = machine.process?.loop.node.servingReplicas(of: WorkloadRequestBuilder.table) ?? []
+            let replicas = machine.process?.loop.node.reporter.servingReplicas(of: WorkloadRequestBuilder.table) ?? []
             return !machine.isPaused
                 && replicas.contains { $0.isLeader && $0.range.contains(key.bytes) }
         }?.index
@@ -254,7 +254,7 @@ final class SimulationRun: WorldObserver {
         let machine = self.random.one(of: others)
         // A node's catalog may be stale, so the change is done only when all nodes show it.
         let isDone = others.allSatisfy { machine in
-            let tables = machine.process!.loop.node.status(now: self.world.uptime).tables
+            let tables = machine.process!.loop.node.reporter.status(now: self.world.uptime).tables
             let record = tables.first { $0.name == table }
             let isMember = record?.replicas.contains(RegionID(UInt8(region))) ?? false
             return isMember == isWanted && record?.status == "ACTIVE"
@@ -493,7 +493,7 @@ final class SimulationRun: WorldObserver {
         process.checkedCatalog = process.loop.withNode { $0.catalogVersion }
         let broken = process.loop.withNode { [turns = self.turnsChecked] node in
             turns % 64 == 0
-                ? node.checkInvariants(sampleDigests: isSample, sample: turns / 512)
+                ? node.reporter.checkInvariants(sampleDigests: isSample, sample: turns / 512)
                 : node.checkTurn(checkedCatalog: checked)
         }
         if let text = broken.first {
@@ -536,7 +536,7 @@ final class SimulationRun: WorldObserver {
     /// Checks everything on a machine's disk, after each start and at the end.
     private func checkStored(_ machine: Machine) {
         guard self.options.checksInvariants, let process = machine.process else { return }
-        let broken = process.loop.node.checkStored()
+        let broken = process.loop.node.reporter.checkStored()
         guard let text = broken.first else { return }
         self.fail(.invariant, "\(self.world.name(machine.index)): \(text)")
     }

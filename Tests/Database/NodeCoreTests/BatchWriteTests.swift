@@ -128,7 +128,7 @@ import Testing
             let leader = try #require(cluster.leader(of: "music", partition: 0))
             let followers = cluster.machines.indices.filter { machine in
                 let digests =
-                    cluster.machines[machine].process?.loop.node.digests(of: "music") ?? []
+                    cluster.machines[machine].process?.loop.node.reporter.digests(of: "music") ?? []
                 return machine != leader && !digests.isEmpty
             }
             let catalog = cluster.machines[leader].process?.loop.node.catalogLeader

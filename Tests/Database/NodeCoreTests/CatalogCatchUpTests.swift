@@ -69,7 +69,7 @@ import Testing
             cluster.start(lost)
             cluster.run(for: .seconds(2))
             #expect(self.version(cluster, lost) == self.version(cluster, next), "SEED=\(seed)")
-            #expect(cluster.machines[lost].process?.loop.node.checkInvariants() == [])
+            #expect(cluster.machines[lost].process?.loop.node.reporter.checkInvariants() == [])
             #expect(cluster.violations == [])
         }
     }
@@ -89,7 +89,7 @@ import Testing
             }
             #expect(isLevel != nil, "SEED=\(seed)")
             #expect(
-                cluster.machines[cut].process?.loop.node.checkInvariants() == [],
+                cluster.machines[cut].process?.loop.node.reporter.checkInvariants() == [],
                 "SEED=\(seed)"
             )
             #expect(cluster.violations == [])

@@ -96,7 +96,7 @@ import Testing
         cluster.start(late)
         cluster.run(for: .seconds(3))
         func view(_ machine: Int) throws -> GroupView {
-            let views = cluster.machines[machine].process?.loop.node.groupViews ?? []
+            let views = cluster.machines[machine].process?.loop.node.reporter.groupViews ?? []
             return try #require(views.first { $0.id != .catalog })
         }
         #expect(try view(late).installs == 1)

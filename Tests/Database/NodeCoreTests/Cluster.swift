@@ -110,17 +110,17 @@ extension Cluster {
 
     /// The items of a table that a machine has copies of.
     func held(of table: String, at machine: Int) -> UInt64 {
-        let digests = self.machines[machine].process?.loop.node.digests(of: table) ?? []
+        let digests = self.machines[machine].process?.loop.node.reporter.digests(of: table) ?? []
         return digests.reduce(0) { $0 + $1.items }
     }
 
     func status(of table: String, at machine: Int) -> NodeStatus.Table? {
-        self.machines[machine].process?.loop.node.status(now: self.now).tables
+        self.machines[machine].process?.loop.node.reporter.status(now: self.now).tables
             .first { $0.name == table }
     }
 
     func isActive(_ table: String, at machine: Int) -> Bool {
-        self.machines[machine].process?.loop.node.isActive(table) == true
+        self.machines[machine].process?.loop.node.reporter.isActive(table) == true
     }
 
     /// The machine that leads the partition of a key, if one does.

@@ -155,7 +155,7 @@ import Testing
         #expect(leader != nil)
         cluster.run(for: .milliseconds(100))
         let successor = try #require(cluster.leader(of: "music", partition: 0))
-        let lag = cluster.machines[successor].process?.loop.node.outboundLag(now: cluster.now).first
+        let lag = cluster.machines[successor].process?.loop.node.reporter.outboundLag(now: cluster.now).first
         #expect(lag?.backlogChanges == 1)
         #expect(lag?.watermarkAge ?? 0 >= cluster.now.since(written))
     }
@@ -357,7 +357,7 @@ import Testing
             cluster.insist(Requests.put("music", Requests.item("a", value: 1)), of: 0)
             cluster.run(for: .milliseconds(200))
             let members = (0..<5).filter {
-                cluster.machines[$0].process?.loop.node.digests(of: "music")?.isEmpty == false
+                cluster.machines[$0].process?.loop.node.reporter.digests(of: "music")?.isEmpty == false
             }
             for machine in members.dropFirst() { cluster.crash(machine) }
             cluster.run(for: .milliseconds(cluster.random.below(1_500)))

@@ -54,7 +54,7 @@ import Testing
         #expect(cluster.run(within: .seconds(5)) { values.count == 5 } != nil)
         #expect(StreamConsumer(cluster: cluster).list("music").isEmpty)
         let took = cluster.run(within: .seconds(15), every: .milliseconds(100)) {
-            cluster.machines.allSatisfy { $0.process?.loop.node.groupViews.count == 1 }
+            cluster.machines.allSatisfy { $0.process?.loop.node.reporter.groupViews.count == 1 }
         }
         #expect(took != nil, "its logs go as those of streams do")
         #expect(cluster.violations == [])
@@ -198,7 +198,7 @@ import Testing
         }
         func hasMissed() -> Bool {
             cluster.machines.flatMap {
-                $0.process?.loop.node.triggerReports(now: cluster.now) ?? []
+                $0.process?.loop.node.reporter.triggerReports(now: cluster.now) ?? []
             }.contains { $0.counters.hasMissed }
         }
         try self.trigger(cluster, [.function("slow"), .batchSize(1)])
@@ -285,7 +285,7 @@ import Testing
         #expect(taken == [])
         #expect(cluster.run(within: .seconds(12)) { taken == [1] } != nil)
         let told = cluster.machines.flatMap {
-            $0.process?.loop.node.triggerReports(now: cluster.now) ?? []
+            $0.process?.loop.node.reporter.triggerReports(now: cluster.now) ?? []
         }
         #expect(told.first?.counters.abandoned == 1)
     }

@@ -96,7 +96,7 @@ import Testing
         for machine in 0..<3 { cluster.start(machine) }
         let isAlone = cluster.run(within: .seconds(10)) {
             (0..<3).allSatisfy { machine in
-                let table = cluster.machines[machine].process?.loop.node.regionalTableState("music")
+                let table = cluster.machines[machine].process?.loop.node.reporter.regionalTableState("music")
                 return table?.regions == [RegionID(0)]
             }
         }
@@ -205,7 +205,7 @@ import Testing
             let cluster = Cluster.withTable("music", Self.plan(seed))
             cluster.run(for: .seconds(1))
             let leader = (3..<6).first { machine in
-                cluster.machines[machine].process?.loop.node.groupViews.contains {
+                cluster.machines[machine].process?.loop.node.reporter.groupViews.contains {
                     $0.id == .catalog && $0.isLeader
                 } == true
             }

@@ -41,7 +41,7 @@ import Testing
     private func sums(_ cluster: Cluster, _ region: UInt8) -> [String: IndexDigest] {
         var sums: [String: IndexDigest] = [:]
         for machine in cluster.machines where machine.region == RegionID(region) {
-            guard let digests = try? machine.process?.loop.node.indexDigests() else { continue }
+            guard let digests = try? machine.process?.loop.node.reporter.indexDigests() else { continue }
             for digest in digests {
                 guard var sum = sums[digest.index] else {
                     sums[digest.index] = digest
@@ -88,7 +88,7 @@ import Testing
         cluster.send(Requests.put("music", item), of: leader) { _ in }
         func reached() -> Int {
             let now = cluster.now
-            let lags = cluster.machines[leader].process?.loop.node.indexLag(
+            let lags = cluster.machines[leader].process?.loop.node.reporter.indexLag(
                 lastSeconds: 10,
                 now: now
             )
@@ -222,7 +222,7 @@ import Testing
         self.change(.delete("first"), cluster)
         cluster.run(for: .seconds(15))
         for machine in cluster.machines {
-            #expect(machine.process?.loop.node.indexRecords(of: "music")?.isEmpty == true)
+            #expect(machine.process?.loop.node.reporter.indexRecords(of: "music")?.isEmpty == true)
             #expect(cluster.isActive("music", at: machine.index))
         }
         #expect(cluster.violations == [])
@@ -235,7 +235,7 @@ import Testing
         let cluster = self.table(plan, items: 20)
         let statuses = {
             cluster.machines.flatMap { machine in
-                (machine.process?.loop.node.indexRecords(of: "music") ?? []).map(\.status)
+                (machine.process?.loop.node.reporter.indexRecords(of: "music") ?? []).map(\.status)
             }
         }
         for round in 1...3 {
@@ -252,7 +252,7 @@ import Testing
             #expect(made != nil && gone != nil, "round \(round)")
         }
         for machine in cluster.machines {
-            #expect(machine.process?.loop.node.checkInvariants() == [])
+            #expect(machine.process?.loop.node.reporter.checkInvariants() == [])
         }
         #expect(cluster.violations == [])
     }
@@ -284,7 +284,7 @@ import Testing
         var lags = Histogram()
         for node in there {
             let process = try #require(cluster.machines[node].process)
-            for lag in process.loop.node.indexLag(lastSeconds: 60, now: cluster.now) {
+            for lag in process.loop.node.reporter.indexLag(lastSeconds: 60, now: cluster.now) {
                 lags.merge(lag.histogram)
             }
         }
@@ -297,7 +297,7 @@ import Testing
         cluster.run(for: .seconds(2))
         let former = try #require(cluster.leader(of: "music", partition: 0))
         func led() -> Int? {
-            cluster.machines[former].process?.loop.node.indexLag(lastSeconds: 10, now: cluster.now)
+            cluster.machines[former].process?.loop.node.reporter.indexLag(lastSeconds: 10, now: cluster.now)
                 .first?.partitionsLed
         }
         #expect(led() ?? 0 > 0)

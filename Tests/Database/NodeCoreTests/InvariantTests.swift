@@ -42,7 +42,7 @@ struct InvariantTests {
     @Test("a node that found its catalog is sound") func sound() throws {
         let node = try Self.settled(.inMemory())
         let isReady = node.isReady
-        let broken = node.checkInvariants(sampleDigests: true)
+        let broken = node.reporter.checkInvariants(sampleDigests: true)
         #expect(isReady && broken.isEmpty)
     }
 
@@ -59,8 +59,8 @@ struct InvariantTests {
                 storage.journal.resetLog(.catalog)
             }
             try storage.commit(sync: false)
-            let inMemory = node.checkInvariants()
-            let onDisk = node.checkInvariants(sampleDigests: true)
+            let inMemory = node.reporter.checkInvariants()
+            let onDisk = node.reporter.checkInvariants(sampleDigests: true)
             #expect(inMemory.isEmpty && !onDisk.isEmpty)
         }
     }

@@ -74,7 +74,7 @@ import Testing
         self.expire(true, cluster, at: 0)
         cluster.run(for: .seconds(130))
         #expect(cluster.held(of: "music", at: 0) == 3)
-        #expect(cluster.machines.allSatisfy { $0.process?.loop.node.conflictCount == 0 })
+        #expect(cluster.machines.allSatisfy { $0.process?.loop.node.reporter.conflictCount == 0 })
     }
 
     @Test("who is cut off from its region speaks for no backlog to others")
@@ -85,7 +85,7 @@ import Testing
         cluster.spread("music", to: 1..<2)
         let former = try #require(cluster.leader(of: "music", partition: 0))
         func leads() -> Bool? {
-            let report = cluster.machines[former].process?.loop.node.replicationProgress(now: cluster.now)
+            let report = cluster.machines[former].process?.loop.node.reporter.replicationProgress(now: cluster.now)
             return report?.replicas.contains { $0.leaderState != nil }
         }
         #expect(leads() == true)
@@ -115,7 +115,7 @@ import Testing
             }
         }
         let parts = cluster.machines.flatMap {
-            $0.process?.loop.node.streamReports(now: cluster.now) ?? []
+            $0.process?.loop.node.reporter.streamReports(now: cluster.now) ?? []
         }
         .filter { !$0.isEnabled }.flatMap(\.parts)
         #expect(parts.map(\.bytes) == [0] && parts.map(\.wasTrimmedEarly) == [true], "\(parts)")

@@ -12,7 +12,7 @@ import Testing
 
     /// The longest log of the table's partitions on any machine.
     private func longest(_ cluster: Cluster) -> UInt64 {
-        cluster.machines.flatMap { $0.process?.loop.node.groupViews ?? [] }
+        cluster.machines.flatMap { $0.process?.loop.node.reporter.groupViews ?? [] }
             .filter { $0.id != .catalog }
             .map { $0.last.index.value - $0.base.index.value }
             .max() ?? 0

@@ -140,10 +140,10 @@ import Testing
         cluster.run(for: .seconds(7))
         let now = cluster.now
         let process = try #require(cluster.machines[2].process)
-        let groups = process.loop.node.groupIDs
-        #expect(process.loop.node.groupRedundancy(now: now).isEmpty && groups.count == 3)
+        let groups = process.loop.node.reporter.groupIDs
+        #expect(process.loop.node.reporter.groupRedundancy(now: now).isEmpty && groups.count == 3)
         for id in groups {
-            let found = process.loop.node.leadershipStatus(of: id, now: now)
+            let found = process.loop.node.reporter.leadershipStatus(of: id, now: now)
             let account = try #require(found)
             #expect(account.isHosted && account.leader == nil && account.voters.count == 3)
             let silence = account.leaderlessFor ?? .zero
@@ -164,17 +164,17 @@ import Testing
             for _ in 0..<30 {
                 cluster.run(for: .milliseconds(100))
                 let process = try #require(cluster.machines[2].process)
-                for id in process.loop.node.groupIDs {
+                for id in process.loop.node.reporter.groupIDs {
                     let silence =
-                        process.loop.node.leadershipStatus(of: id, now: cluster.now)?.leaderlessFor ?? .zero
+                        process.loop.node.reporter.leadershipStatus(of: id, now: cluster.now)?.leaderlessFor ?? .zero
                     #expect(silence <= cluster.now.since(began), "SEED=\(seed), \(id)")
                 }
-                hasLed = hasLed || !process.loop.node.groupsLed.isEmpty
+                hasLed = hasLed || !process.loop.node.reporter.groupsLed.isEmpty
             }
             let process = try #require(cluster.machines[2].process)
-            let digests = process.loop.node.digests(of: "music", now: cluster.now) ?? []
+            let digests = process.loop.node.reporter.digests(of: "music", now: cluster.now) ?? []
             #expect(digests.map { $0.isLeader } == [false, false], "SEED=\(seed)")
-            #expect(process.loop.node.status(now: cluster.now).leading == 0, "SEED=\(seed)")
+            #expect(process.loop.node.reporter.status(now: cluster.now).leading == 0, "SEED=\(seed)")
         }
         #expect(hasLed)
     }
@@ -253,9 +253,9 @@ extension Cluster {
     /// The members of a region's catalog by a copy that has applied all that it holds.
     fileprivate func catalogMembers(knownTo machine: Int) -> Configuration? {
         guard let process = self.machines[machine].process,
-            let view = process.loop.node.groupViews.first(where: { $0.id == .catalog }),
+            let view = process.loop.node.reporter.groupViews.first(where: { $0.id == .catalog }),
             view.last.index.value > 0, view.applied == view.last.index
         else { return nil }
-        return process.loop.node.configuration(slot: view.slot)
+        return process.loop.node.inspector.configuration(slot: view.slot)
     }
 }

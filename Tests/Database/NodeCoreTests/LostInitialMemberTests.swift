@@ -38,14 +38,14 @@ import Testing
     /// Whether every copy of these nodes is in a group with a leader.
     private func areLed(_ cluster: Cluster, _ nodes: Range<Int>) -> Bool {
         cluster.machines[nodes].allSatisfy { machine in
-            machine.process?.loop.node.groupViews.allSatisfy { $0.leader != nil } == true
+            machine.process?.loop.node.reporter.groupViews.allSatisfy { $0.leader != nil } == true
         }
     }
 
     /// Whether some partition loses its majority with these two.
     private func share(_ cluster: Cluster, _ one: Int, _ other: Int) -> Bool {
         let groups = [one, other].map { machine in
-            Set(cluster.machines[machine].process?.loop.node.groupViews.map(\.id) ?? [])
+            Set(cluster.machines[machine].process?.loop.node.reporter.groupViews.map(\.id) ?? [])
         }
         return groups[0].intersection(groups[1]).contains { $0 != .catalog }
     }

@@ -21,8 +21,8 @@ import Testing
     private static func conflicts(_ cluster: Cluster) throws -> [ConflictRecord] {
         try cluster.machines.flatMap { machine in
             let process = try #require(machine.process)
-            return try process.loop.node.groupsLed.flatMap { id in
-                try process.loop.node.conflicts(of: id, after: 0, max: 10)?.map(\.record) ?? []
+            return try process.loop.node.reporter.groupsLed.flatMap { id in
+                try process.loop.node.reporter.conflicts(of: id, after: 0, max: 10)?.map(\.record) ?? []
             }
         }
     }

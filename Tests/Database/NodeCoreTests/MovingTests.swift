@@ -40,7 +40,7 @@ private struct Region {
     }
 
     func status(_ node: Int) -> RingStatus {
-        self.cluster.machines[node].process!.loop.node.ringStatus(now: self.cluster.now)
+        self.cluster.machines[node].process!.loop.node.reporter.ringStatus(now: self.cluster.now)
     }
 
     func phase(of node: Int, knownTo witness: Int) -> NodePhase? {
@@ -81,7 +81,7 @@ private struct Region {
         let cluster = region.cluster
         let after = cluster.plan.layout.ring(of: RegionID(0))
         let planned = RingChange(
-            cluster.machines[0].process!.loop.node.placedGroups,
+            cluster.machines[0].process!.loop.node.reporter.placedGroups,
             from: cluster.plan.layout.initialRing(of: RegionID(0)),
             to: after,
             replicationFactor: 3
@@ -202,7 +202,7 @@ private struct Region {
         region.cluster.isolate(6)
         region.cluster.changeNodes(NodeChange(adding: [6]))
         region.cluster.run(for: .seconds(2))
-        let node = region.cluster.machines[6].process?.loop.node.reachability(now: region.cluster.now)
+        let node = region.cluster.machines[6].process?.loop.node.reporter.reachability(now: region.cluster.now)
         #expect(node == .byFew)
     }
 
@@ -212,7 +212,7 @@ private struct Region {
         for node in 3..<6 { region.cluster.crash(node) }
         region.cluster.run(for: .seconds(3))
         #expect(
-            region.cluster.machines[0].process?.loop.node.reachability(now: region.cluster.now) == .byAll
+            region.cluster.machines[0].process?.loop.node.reporter.reachability(now: region.cluster.now) == .byAll
         )
         #expect(region.cluster.send(Requests.get("things", Requests.key("key-7")), of: 0).isSuccess)
         for node in 3..<6 { region.cluster.start(node) }
@@ -241,7 +241,7 @@ private struct Region {
         plan.spares = [.init(region: 0, zone: "a", ringName: "region-0-a")]
         let cluster = Cluster.withTable("things", plan)
         func status() -> RingStatus {
-            cluster.machines[1].process!.loop.node.ringStatus(now: cluster.now)
+            cluster.machines[1].process!.loop.node.reporter.ringStatus(now: cluster.now)
         }
         let held = status().members[0].replicas
         cluster.changeNodes(NodeChange(adding: [5], removing: [0]))
@@ -283,7 +283,7 @@ private struct Region {
         func state() -> [UInt64] {
             let process = cluster.machines[1].process!
             return [process.loop.node.catalogVersion]
-                + process.loop.node.groupViews.map(\.id.number).sorted()
+                + process.loop.node.reporter.groupViews.map(\.id.number).sorted()
         }
         let before = state()
         #expect(before.count < 2 + 12)

@@ -68,7 +68,7 @@ import Testing
         cluster.split(0, at: KeyBoundary(1 << 63))
         func isHosted() -> Bool {
             cluster.machines.contains {
-                $0.process!.loop.node.groupViews.contains { $0.id == parent }
+                $0.process!.loop.node.reporter.groupViews.contains { $0.id == parent }
             }
         }
         #expect(isHosted())
@@ -152,10 +152,10 @@ import Testing
         self.fill(cluster, 10, value: 2)
         cluster.split(0, at: KeyBoundary(3 << 62), at: 3)
         cluster.run(for: .seconds(20))
-        #expect(cluster.machines[0].process!.loop.node.unfinishedRepartition != nil)
+        #expect(cluster.machines[0].process!.loop.node.reporter.unfinishedRepartition != nil)
         cluster.healAll()
         let isOver = cluster.run(within: .seconds(10)) {
-            cluster.machines[0].process!.loop.node.unfinishedRepartition == nil
+            cluster.machines[0].process!.loop.node.reporter.unfinishedRepartition == nil
         }
         #expect(isOver != nil)
         #expect(self.values(cluster, 30, at: 3) == (0..<30).map { $0 < 10 ? 2 : 1 })
@@ -173,7 +173,7 @@ import Testing
         // A retired parent stays for as long as it owes anything.
         cluster.split(0, at: KeyBoundary(1 << 62))
         cluster.run(for: .seconds(15))
-        let owes = { cluster.machines[0].process!.loop.node.unfinishedRepartition != nil }
+        let owes = { cluster.machines[0].process!.loop.node.reporter.unfinishedRepartition != nil }
         #expect(owes())
         cluster.filter = nil
         #expect(cluster.run(within: .seconds(30)) { !owes() } != nil)

@@ -74,7 +74,7 @@ import Testing
         cluster.spread("music", to: 1..<2)
         cluster.insist(Requests.removeReplica("music", 1), of: 0)
         let leader = try #require(cluster.catalogLeader(knownTo: 3))
-        let isThere = { cluster.machines[leader].process?.loop.node.tableVersion("music") != 0 }
+        let isThere = { cluster.machines[leader].process?.loop.node.reporter.tableVersion("music") != 0 }
         #expect(cluster.run(within: .seconds(10)) { !isThere() } != nil)
         cluster.deliver(try #require(first), to: leader)
         #expect((cluster.run(within: .seconds(1), until: isThere) != nil) == (bug != nil))

@@ -48,7 +48,7 @@ import Testing
             let all = cluster.now.since(start)
             #expect(all <= .milliseconds(300) + Self.delay + .milliseconds(100), "SEED=\(seed)")
             let lag = try #require(
-                cluster.machines[1].process?.loop.node.inboundLag(lastSeconds: 60, now: cluster.now)
+                cluster.machines[1].process?.loop.node.reporter.inboundLag(lastSeconds: 60, now: cluster.now)
                     .first
             )
             #expect(lag.histogram.count == 300 && lag.untilSent.count == 300)

@@ -32,7 +32,7 @@ import Testing
     }
 
     private func groups(_ cluster: Cluster) -> Int {
-        cluster.machines.map { $0.process?.loop.node.groupViews.count ?? 0 }.max() ?? 0
+        cluster.machines.map { $0.process?.loop.node.reporter.groupViews.count ?? 0 }.max() ?? 0
     }
 
     @Test("are read beside those of the next table of the name") func namesakes() throws {

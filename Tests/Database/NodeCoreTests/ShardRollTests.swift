@@ -16,7 +16,7 @@ import Testing
         let consumer = StreamConsumer(cluster: cluster)
         let stream = try #require(consumer.list("music").first)
         let reports = cluster.machines.flatMap { machine in
-            machine.process!.loop.node.streamReports(now: cluster.now).flatMap(\.parts)
+            machine.process!.loop.node.reporter.streamReports(now: cluster.now).flatMap(\.parts)
         }
         let open = reports.compactMap { part in
             part.open.map { OpenShard(part.partition, start: $0) }

@@ -70,7 +70,7 @@ final class SteppedCluster {
         let filter = ChangeFilter(destination: destination)
         return try self.live.flatMap { node in
             try self.cluster.machines[node].process?.loop.node
-                .pendingChanges(filter, limit: 1_000, now: self.cluster.now).changes ?? []
+                .reporter.pendingChanges(filter, limit: 1_000, now: self.cluster.now).changes ?? []
         }
     }
 

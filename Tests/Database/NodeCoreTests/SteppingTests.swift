@@ -32,7 +32,7 @@ import Testing
 
     private func backlog(_ stepped: SteppedCluster) -> UInt64 {
         self.total(stepped, in: 0) {
-            $0.outboundLag(now: stepped.cluster.now).reduce(0) { $0 + $1.backlogChanges }
+            $0.reporter.outboundLag(now: stepped.cluster.now).reduce(0) { $0 + $1.backlogChanges }
         }
     }
 
@@ -78,9 +78,9 @@ import Testing
         #expect(stepped.value("b", at: 3) == 2)
         stepped.send(.pauseReplication(to: []))
         #expect(stepped.value("c", at: 3) == 4 && stepped.value("lost", at: 3) == 9)
-        #expect(self.total(stepped, in: 1) { $0.conflictCount } == 1)
+        #expect(self.total(stepped, in: 1) { $0.reporter.conflictCount } == 1)
         let arrivals = self.total(stepped, in: 1) {
-            $0.inboundLag(lastSeconds: 60, now: stepped.cluster.now).reduce(0) {
+            $0.reporter.inboundLag(lastSeconds: 60, now: stepped.cluster.now).reduce(0) {
                 $0 + $1.histogram.count
             }
         }
@@ -169,7 +169,7 @@ import Testing
         stepped.send(.pauseFeeds(pauses))
         for value in 0..<4 { stepped.put("k\(value)", value) }
         let parent = try #require(
-            stepped.cluster.machines[0].process?.loop.node.digests(of: "music")?.first
+            stepped.cluster.machines[0].process?.loop.node.reporter.digests(of: "music")?.first
         )
         stepped.send(.reshape(.split(parent.id, at: KeyBoundary(1 << 63))))
         stepped.cluster.run(for: .seconds(3))

@@ -342,7 +342,7 @@ import Testing
 
     private func held(_ cluster: Cluster) -> [TransactionReport.StuckIntents] {
         cluster.machines.compactMap(\.process).flatMap {
-            $0.loop.node.transactionReport(now: cluster.now).held
+            $0.loop.node.reporter.transactionReport(now: cluster.now).held
         }
     }
 

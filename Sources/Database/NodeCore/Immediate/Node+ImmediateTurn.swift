@@ -1,3 +1,5 @@
+import Catalog
+import DynamoAPI
 import Primitives
 import RaftGroups
 
@@ -8,14 +10,58 @@ extension Node {
     /// within a single turn. Work that remains after the last round continues in the next turn.
     mutating func flushAndRelease() {
         for _ in 0..<NodeLimits.immediateRoundsMax {
-            while self.turn.schedule.hasNext, let group = self.turn.schedule.next() {
+            while self.context.turn.schedule.hasNext, let group = self.context.turn.schedule.next() {
                 self.flush(group)
             }
-            if !self.requests.unindexed.isEmpty { self.releaseIndexedWrites() }
-            if self.timers.isEager(now: self.turn.now) { self.reconcileEagerly() }
-            if !self.requests.tableWaits.isEmpty { self.releaseTableWaits() }
-            if !self.requests.deliveries.isEmpty { self.advanceDeliveries() }
-            guard self.turn.schedule.hasNext else { return }
+            if !self.indexBarrier.unindexed.isEmpty { self.releaseIndexedWrites() }
+            if self.context.timers.isEager(now: self.context.turn.now) { self.reconcileEagerly() }
+            if !self.tables.tableWaits.isEmpty { self.releaseTableWaits() }
+            if !self.deliveryController.deliveries.isEmpty { 
+self.deliveryController.advanceDeliveries(&self.context)
+self.triggers.step(self.context.catalog, self.context.groups, &self.context.turn, &self.context.outbox)
+ }
+            guard self.context.turn.schedule.hasNext else { return }
+        }
+    }
+
+/// Whether a response waits for an index, a table change or a delivery.
+@inline(__always) var hasHeldResponses: Bool { !self.indexBarrier.unindexed.isEmpty || !self.tables.tableWaits.isEmpty || !self.deliveryController.deliveries.isEmpty }
+
+    /// Advances tables in transient states now, ahead of the periodic reconciliation.
+    private mutating func reconcileEagerly() {
+        self.replicator.backfillEagerly(&self.context)
+        for report in ProgressReporter.tableReports(self.context) + ProgressReporter.indexReports(self.context) { self.sendToCatalogLeader(report) }
+        self.tables.reconcileAwaitedTables(&self.context)
+    }
+
+    /// Continues the requests whose tables are stable, deleted or overdue.
+    private mutating func releaseTableWaits() {
+        let waits = self.tables.tableWaits
+        self.tables.tableWaits = []
+        for wait in waits {
+let action = self.tables.release(wait, &self.context)
+if case .wait = action { self.tables.tableWaits.append(wait) }
+self.perform(action, for: wait.request)
+}
+    }
+
+    /// Acknowledges the writes that the indexes now contain.
+    ///
+    /// After a timeout or a change of leader the client gets an internal server error. As on
+    /// DynamoDB, that error means that the write may have been applied.
+    private mutating func releaseIndexedWrites() {
+        // Releasing one part of a batch or transaction can hold another.
+        let writes = self.indexBarrier.unindexed
+        self.indexBarrier.unindexed = []
+        for write in writes {
+            let group = self.context.groups[partition: write.partition]
+            if group?.indexesContain(entry: write.entry) == true {
+                self.sendResponse(write.pending)
+            } else if group?.isReadyLeader != true || write.deadline <= self.context.turn.now {
+                self.reportUnknownOutcome(write.pending, wasRead: false)
+            } else {
+                self.indexBarrier.unindexed.append(write)
+            }
         }
     }
 }

@@ -50,33 +50,6 @@ extension Message {
     }
 }
 
-extension Node {
-    /// Validates and executes work from another node.
-    mutating func receive(_ work: PartitionWork, _ partition: PartitionID, _ origin: WorkOrigin) {
-        if self.isValid(work, for: partition) {
-            self.perform(work, on: partition, for: origin)
-        } else {
-            self.sendWorkResult(origin, .failed)
-        }
-    }
-
-    /// Returns whether a peer's writes are valid for this partition; replicas trust them once
-    /// proposed.
-    private func isValid(_ work: PartitionWork, for id: PartitionID) -> Bool {
-        guard case .write(_, let writes, _) = work,
-            let partition = self.groups[partition: id]?.partition
-        else { return true }
-        guard partition.descriptor.entriesOf == nil else { return false }
-        return writes.allSatisfy { write in
-            guard let key = try? ItemKey(validating: write.key, partition.descriptor.schema),
-                partition.range.contains(key.bytes)
-            else { return false }
-            guard let image = write.image else { return true }
-            guard let item = try? Item(validating: image) else { return false }
-            return (try? ItemKey(partition.descriptor.schema, from: item)) == key
-        }
-    }
-}
 
 /// Validates the fields of one message.
 private struct MessageValidator {

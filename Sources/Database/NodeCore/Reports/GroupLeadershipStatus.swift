@@ -32,13 +32,10 @@ public struct NodeRebuildProgress: Equatable, Sendable {
     public var bytesInSync: UInt64 = 0
 }
 
-extension Node {
-    /// The node's incarnation, or zero while it waits to rejoin after losing its disk.
-    public var incarnation: UInt32 { self.identity?.incarnation ?? 0 }
-
+extension NodeReporter {
     /// Every group of the region, as far as this node's catalog goes.
     public var groupIDs: [PartitionID] {
-        [.catalog] + self.catalog.tableAndIndexIDs.flatMap { self.catalog.raftGroups(of: $0).map(\.id) }
+        [.catalog] + self.context.catalog.tableAndIndexIDs.flatMap { self.context.catalog.raftGroups(of: $0).map(\.id) }
     }
 
     /// Returns a group's display name.
@@ -47,29 +44,29 @@ extension Node {
     /// table or index.
     public func name(of group: PartitionID) -> String {
         guard group != .catalog else { return "the catalog" }
-        guard let home = self.catalog.tableID(of: group) else { return "\(group.number)" }
-        let aside = self.catalog.lineage.isFillingChild(group) ? "heir" : "retired"
+        guard let home = self.context.catalog.tableID(of: group) else { return "\(group.number)" }
+        let aside = self.context.catalog.lineage.isFillingChild(group) ? "heir" : "retired"
         let position =
-            self.catalog.partitions(of: home).firstIndex { $0.id == group }.map { "\($0 + 1)" }
+            self.context.catalog.partitions(of: home).firstIndex { $0.id == group }.map { "\($0 + 1)" }
             ?? "(\(aside), group \(group.number))"
-        if let table = self.catalog.liveOrSealedTable(home) {
-            let isSealed = self.catalog.table(home) == nil
+        if let table = self.context.catalog.liveOrSealedTable(home) {
+            let isSealed = self.context.catalog.table(home) == nil
             return "\(table.name) \(position)" + (isSealed ? " (deleted)" : "")
         }
-        guard let (table, index) = self.catalog.index(home) else { return "\(group.number)" }
+        guard let (table, index) = self.context.catalog.index(home) else { return "\(group.number)" }
         return "\(table.name)/\(index.name) \(position)"
     }
 
     /// Returns this node's view of a group, or nil if the group is unknown.
     public func leadershipStatus(of id: PartitionID, now: Instant) -> GroupLeadershipStatus? {
-        guard let group = self.groups[id], !group.members.voters.isEmpty
+        guard let group = self.context.groups[id], !group.members.voters.isEmpty
         else {
-            guard let partition = self.catalog.map.partition(id) else { return nil }
+            guard let partition = self.context.catalog.map.partition(id) else { return nil }
             return GroupLeadershipStatus(id: id, voters: partition.replicas, isHosted: false)
         }
         var status = GroupLeadershipStatus(id: id, voters: group.members.voters, isHosted: true)
         if group.isLeader {
-            status.leaderlessFor = group.timeSinceQuorumContact(self.turn.peers, now: now)
+            status.leaderlessFor = group.timeSinceQuorumContact(self.context.turn.peers, now: now)
         } else {
             status.leader = group.leader?.node
             status.leaderlessFor = group.leaderlessSince.map { now.since($0) }
@@ -79,19 +76,19 @@ extension Node {
 
     /// Returns each node's rebuild progress in the groups that this node leads.
     public func rebuildProgress(in led: [GroupRedundancy]) -> [NodeRebuildProgress] {
-        var rebuilds = self.catalog.replicas.map {
+        var rebuilds = self.context.catalog.replicas.map {
             // Add one for the catalog group.
-            NodeRebuildProgress(replica: $0, placed: self.catalog.map.replicaCount(of: $0.node) + 1)
+            NodeRebuildProgress(replica: $0, placed: self.context.catalog.map.replicaCount(of: $0.node) + 1)
         }
         for group in led {
-            let partition = self.catalog.placement(of: group.id)
+            let partition = self.context.catalog.placement(of: group.id)
             for position in rebuilds.indices {
                 let replica = rebuilds[position].replica
                 guard
                     partition?.replicas.contains(where: replica.sharesDisk)
                         ?? (group.id == .catalog)
                 else { continue }
-                if self.catalog.map.partition(group.id) == nil, group.id != .catalog {
+                if self.context.catalog.map.partition(group.id) == nil, group.id != .catalog {
                     rebuilds[position].sealed += 1
                 }
                 rebuilds[position].bytes += group.bytes

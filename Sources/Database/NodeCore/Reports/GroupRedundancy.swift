@@ -97,26 +97,26 @@ public struct GroupRedundancy: Equatable, Sendable {
     }
 }
 
-extension Node {
+extension NodeReporter {
     /// Returns the redundancy of every group for which this node holds the leader lease.
     public func groupRedundancy(now: Instant) -> [GroupRedundancy] {
-        self.groups.slots.compactMap { group in
-            guard let group, group.hasLeaderLease(self.turn.peers, now: now) else { return nil }
+        self.context.groups.slots.compactMap { group in
+            guard let group, group.hasLeaderLease(self.context.turn.peers, now: now) else { return nil }
             return self.redundancy(of: group)
         }
     }
 
     private func redundancy(of group: GroupReplica) -> GroupRedundancy {
-        let desired = DesiredMembership(of: group.id, self.catalog)
+        let desired = DesiredMembership(of: group.id, self.context.catalog)
         let wanted = desired?.voters ?? []
         let statuses = group.peers
         let configuration = group.members
         let members = configuration.voters + configuration.learners
-        let move = self.catalog.moves[group.id]
+        let move = self.context.catalog.moves[group.id]
         let isMoving =
             group.id == .catalog
-            ? !self.catalog.nodeList.isBalanced && desired?.isMet(by: configuration) == false
-            : move != nil || configuration.epoch > self.catalog.version
+            ? !self.context.catalog.nodeList.isBalanced && desired?.isMet(by: configuration) == false
+            : move != nil || configuration.epoch > self.context.catalog.version
         // A node that lost its disk is added later.
         let absent = wanted.filter { !members.contains($0) }
         return GroupRedundancy(
@@ -128,7 +128,7 @@ extension Node {
             isChanging: group.isChangingMembers || isMoving && wanted.count < 3,
             isMoving: isMoving,
             copies: (members + absent).map { member in
-                if self.settings.bug == .copyCountedEarly, wanted.contains(member) {
+                if self.context.settings.bug == .copyCountedEarly, wanted.contains(member) {
                     return .init(replica: member, isVoter: true, condition: .inSync)
                 }
                 let isVoter = configuration.voters.contains(member)

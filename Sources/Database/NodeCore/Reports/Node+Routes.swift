@@ -20,9 +20,9 @@ extension Node {
         case .getItem(let read) where read.consistentRead: (name, item) = (read.table, read.key)
         default: return nil
         }
-        guard let table = self.catalog.layout(ofTable: name),
+        guard let table = self.context.catalog.layout(ofTable: name),
             let key = try? ItemKey(table.schema, from: item),
-            let range = self.catalog.map.partition(of: table.id, holding: key.bytes)?.range
+            let range = self.context.catalog.map.partition(of: table.id, holding: key.bytes)?.range
         else { return nil }
         let tokens = range.first...range.last
         return KeyRoute(table: name, partitionKey: table.schema.partitionKey, tokens: tokens)

@@ -69,12 +69,12 @@ public struct NodeStatus: Sendable {
     public var latestTimestamp: UInt64
 }
 
-extension Node {
+extension NodeReporter {
     /// Returns how many of the region's nodes acknowledge this node's heartbeats.
     public func reachability(now: Instant) -> NodeReachability {
-        let liveness = self.turn.peers.liveness
+        let liveness = self.context.turn.peers.liveness
         // A node that has not joined yet does not know which peers to expect.
-        guard self.identity != nil, self.catalog.nodeList[self.settings.id] != nil,
+        guard self.context.identity != nil, self.context.catalog.nodeList[self.context.settings.id] != nil,
             !liveness.isIsolated(now: now)
         else { return .byFew }
         return liveness.unresponsiveCount(now: now) == 0 ? .byAll : .byMost
@@ -83,51 +83,51 @@ extension Node {
     public func status(now: Instant) -> NodeStatus {
         var groups = 0
         var leading = 0
-        for case let group? in self.groups.slots
+        for case let group? in self.context.groups.slots
         where (group as? PartitionReplica)?.isSealed != true {
             groups += 1
-            if group.isActiveLeader(self.turn.peers, now: now) { leading += 1 }
+            if group.isActiveLeader(self.context.turn.peers, now: now) { leading += 1 }
         }
         return NodeStatus(
-            incarnation: self.incarnation,
-            isReady: self.isReady,
-            catalogLeader: self.catalogLeader,
-            catalogTerm: self.groups[.catalog]?.term.value ?? 0,
-            paused: self.turn.peers.pausedRegions,
-            pausedTables: self.turn.peers.pausedTables,
-            peers: self.turn.peers.liveness.peers.filter { self.outbox.isMember($0.node) }.map {
+            incarnation: self.context.identity?.incarnation ?? 0,
+            isReady: self.context.isReady,
+            catalogLeader: self.context.catalogLeader,
+            catalogTerm: self.context.groups[.catalog]?.term.value ?? 0,
+            paused: self.context.turn.peers.pausedRegions,
+            pausedTables: self.context.turn.peers.pausedTables,
+            peers: self.context.turn.peers.liveness.peers.filter { self.context.outbox.isMember($0.node) }.map {
                 .init(node: $0.node, isConnected: $0.isConnected, silence: now.since($0.lastContact))
             },
             groups: groups,
             leading: leading,
-            tables: self.catalog.visibleTables.map { table in
-                let description = self.description(of: table)
+            tables: self.context.catalog.visibleTables.map { table in
+                let description = self.tables.description(of: table, self.context)
                 return .init(
                     name: table.name,
                     status: description.keyStatus ?? "\(description.status)".uppercased(),
-                    replicas: table.global?.replicas.map(\.region) ?? [self.settings.region],
+                    replicas: table.global?.replicas.map(\.region) ?? [self.context.settings.region],
                     awaited: self.blockingRegions(of: table),
                     timeLeft: table.denialTimeLeft(
-                        in: self.settings.region,
-                        at: self.turn.clocks.unskewed,
-                        self.settings.time
+                        in: self.context.settings.region,
+                        at: self.context.turn.clocks.unskewed,
+                        self.context.settings.time
                     ),
-                    isInaccessible: table.isInaccessible(in: self.settings.region),
-                    partitions: self.catalog.partitions(of: table.id).map { self.status(of: $0.id) }
+                    isInaccessible: table.isInaccessible(in: self.context.settings.region),
+                    partitions: self.context.catalog.partitions(of: table.id).map { self.status(of: $0.id) }
                 )
             },
-            strongTables: self.catalog.tables.compactMap {
-                StrongTableReport($0, self.catalog, self.groups, self.turn.peers, now: now)
+            strongTables: self.context.catalog.tables.compactMap {
+                StrongTableReport($0, self.context.catalog, self.context.groups, self.context.turn.peers, now: now)
             },
-            ring: self.catalog.ownership,
+            ring: self.context.catalog.ownership,
             latestTimestamp: self.latestTimestamp
         )
     }
 
     /// Returns the regions that block a change to the table's replicas, as far as this node knows.
     private func blockingRegions(of table: TableRecord) -> [RegionID] {
-        let own = self.settings.region
-        let peers = self.turn.peers
+        let own = self.context.settings.region
+        let peers = self.context.turn.peers
         guard let global = table.global else { return [] }
         let others = global.destinations.filter { $0.region != own }
         if global[own]?.disassociation != nil {
@@ -142,7 +142,7 @@ extension Node {
                     && changing.contains { $0.region == region || $0.backfillSource == region }
             }
         }
-        let led = self.catalog.partitionsWithWrites(of: table.id).compactMap { self.groups[partition: $0.id] }
+        let led = self.context.catalog.partitionsWithWrites(of: table.id).compactMap { self.context.groups[partition: $0.id] }
             .filter(\.isReadyLeader)
         let lacking = others.filter { replica in
             replica.status != .deleting
@@ -154,16 +154,16 @@ extension Node {
     }
 
     private var latestTimestamp: UInt64 {
-        var greatest = self.settings.usesHybridClock ? self.turn.clocks.hybrid.last : 0
-        for group in self.groups.partitions {
+        var greatest = self.context.settings.usesHybridClock ? self.context.turn.clocks.hybrid.last : 0
+        for group in self.context.groups.partitions {
             greatest = max(greatest, group?.partition.newest.time ?? 0)
         }
         return greatest
     }
 
     private func status(of id: PartitionID) -> NodeStatus.Partition {
-        guard let group = self.groups[partition: id] else {
-            return .init(id: id, members: self.catalog.map.partition(id)?.replicas ?? [])
+        guard let group = self.context.groups[partition: id] else {
+            return .init(id: id, members: self.context.catalog.map.partition(id)?.replicas ?? [])
         }
         let role: String
         if group.isInstalling {
@@ -189,5 +189,4 @@ extension Node {
             tombstones: Int(group.partition.tombstoneCount)
         )
     }
-
 }

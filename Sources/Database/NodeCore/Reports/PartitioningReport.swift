@@ -40,18 +40,18 @@ public struct PartitioningReport: Sendable {
     public var replicas: [Replica]
 }
 
-extension Node {
+extension NodeReporter {
     /// Returns reports for one table or all, each followed by those of its global indexes.
     public func partitioningReports(of name: String?, now: Instant) -> [PartitioningReport] {
-        let tables = name.map { self.catalog.table(named: $0).map { [$0] } ?? [] }
-        return (tables ?? self.catalog.visibleTables).flatMap { table in
+        let tables = name.map { self.context.catalog.table(named: $0).map { [$0] } ?? [] }
+        return (tables ?? self.context.catalog.visibleTables).flatMap { table in
             [self.partitioningReport(of: table, index: nil, now: now)]
                 + table.options.globals.map { self.partitioningReport(of: table, index: $0, now: now) }
         }
     }
 
     /// The length of the last load period, or nil during the first.
-    public var loadPeriod: Nanoseconds? { self.admission.loadMeters.last?.span }
+    public var loadPeriod: Nanoseconds? { self.context.admission.loadMeters.last?.span }
 
     /// Returns a hot partition's state, which only the catalog leader knows.
     public func hotPartition(_ partition: PartitionID) -> SplitPolicy.HotPartition? {
@@ -60,35 +60,35 @@ extension Node {
 
     /// Returns the reason why the local catalog would reject a split or merge.
     public func rejection(of reshaping: RepartitionPlan) -> RepartitionRejection? {
-        self.catalog.rejection(of: reshaping)
+        self.context.catalog.rejection(of: reshaping)
     }
 
     private func partitioningReport(of table: TableRecord, index: IndexRecord?, now: Instant) -> PartitioningReport
     {
-        let (home, lineage) = (index?.id ?? table.id, self.catalog.lineage)
+        let (home, lineage) = (index?.id ?? table.id, self.context.catalog.lineage)
         return PartitioningReport(
             table: table.name,
             index: index?.name,
             notation: KeyNotation(table.schema, index: index?.definition),
             initialCount: table.partitionCount,
-            serving: self.catalog.partitions(of: home),
+            serving: self.context.catalog.partitions(of: home),
             inFlight: lineage.inFlight.filter { $0.table == home },
             history: lineage.history.filter { $0.table == home },
             retired: lineage.retired.filter { $0.table == home },
             triggers: index == nil ? table.streamReaders.map(\.number) : [],
-            replicas: self.catalog.raftGroups(of: home).compactMap { self.groups[partition: $0.id] }
+            replicas: self.context.catalog.raftGroups(of: home).compactMap { self.context.groups[partition: $0.id] }
                 .map { group in
                     PartitioningReport.Replica(
                         partition: group.id,
                         leaderState: self.leaderState(of: group, now: now),
-                        meter: self.admission.loadMeters.last?.meters[group.id]
+                        meter: self.context.admission.loadMeters.last?.meters[group.id]
                     )
                 }
         )
     }
 
     private func leaderState(of group: PartitionReplica, now: Instant) -> PartitioningReport.LeaderState? {
-        guard group.isActiveLeader(self.turn.peers, now: now) else { return nil }
+        guard group.isActiveLeader(self.context.turn.peers, now: now) else { return nil }
         let partition = group.partition
         return PartitioningReport.LeaderState(
             term: group.term.value,

@@ -93,32 +93,32 @@ public struct ReplicationProgressReport: Equatable, Sendable {
     public var repartitions: [FinishedRepartition]
 }
 
-extension Node {
+extension NodeReporter {
     public func replicationProgress(now: Instant) -> ReplicationProgressReport {
         ReplicationProgressReport(
-            isReady: self.isReady,
-            leading: self.groups.partitions.count { group in
+            isReady: self.context.isReady,
+            leading: self.context.groups.partitions.count { group in
                 guard let group, !group.isSealed else { return false }
-                return group.isActiveLeader(self.turn.peers, now: now)
+                return group.isActiveLeader(self.context.turn.peers, now: now)
             },
-            arrivals: self.turn.inboundLag.recent.map { source, arrivals in
+            arrivals: self.context.turn.inboundLag.recent.map { source, arrivals in
                 .init(source: source, count: arrivals.count, longest: arrivals.maxLag(now: now))
             },
-            catalogVersion: self.catalog.version,
-            tables: self.catalog.visibleTables.map { table in
+            catalogVersion: self.context.catalog.version,
+            tables: self.context.catalog.visibleTables.map { table in
                 .init(
                     name: table.name,
-                    partitions: self.catalog.partitions(of: table.id),
-                    retired: self.catalog.lineage.retired.filter { $0.table == table.id },
+                    partitions: self.context.catalog.partitions(of: table.id),
+                    retired: self.context.catalog.lineage.retired.filter { $0.table == table.id },
                     replicas: table.global?.replicas ?? [],
                     strong: table.global?.strong,
                     isLost: table.isLost
                 )
             },
-            strongTables: self.catalog.tables.compactMap {
-                StrongTableReport($0, self.catalog, self.groups, self.turn.peers, now: now)
+            strongTables: self.context.catalog.tables.compactMap {
+                StrongTableReport($0, self.context.catalog, self.context.groups, self.context.turn.peers, now: now)
             },
-            replicas: self.groups.partitions.compactMap { group in
+            replicas: self.context.groups.partitions.compactMap { group in
                 // Skip replicas that are installing a snapshot or being filled by their parent.
                 guard let group, !group.isInstalling,
                     group.partition.stage != .inheriting,
@@ -126,23 +126,23 @@ extension Node {
                 else { return nil }
                 let partition = group.partition
                 // An isolated leader does not know its successor's backlog.
-                let leads = group.isActiveLeader(self.turn.peers, now: now)
+                let leads = group.isActiveLeader(self.context.turn.peers, now: now)
                 return .init(
                     partition: group.id,
                     changes: partition.totals.changes,
                     isClosed: partition.stage == .closed,
                     inbound: partition.inbound.entries,
-                    leaderState: leads ? Self.leaderState(of: group, partition.ledger) : nil
+                    leaderState: leads ? Self.leaderProgress(of: group, partition.ledger) : nil
                 )
             },
-            repartitions: self.catalog.lineage.history.suffix(ReplicationProgressReport.repartitionsMax)
+            repartitions: self.context.catalog.lineage.history.suffix(ReplicationProgressReport.repartitionsMax)
                 .compactMap { self.finishedRepartition($0) }
         )
     }
 
     private func finishedRepartition(_ repartition: Repartition) -> ReplicationProgressReport.FinishedRepartition? {
-        let index = self.catalog.index(repartition.table)
-        guard let table = index?.table ?? self.catalog.table(repartition.table) else { return nil }
+        let index = self.context.catalog.index(repartition.table)
+        guard let table = index?.table ?? self.context.catalog.table(repartition.table) else { return nil }
         return .init(
             repartition: repartition,
             table: table.name,
@@ -151,7 +151,7 @@ extension Node {
         )
     }
 
-    private static func leaderState(of group: PartitionReplica, _ ledger: ConflictCounts)
+    private static func leaderProgress(of group: PartitionReplica, _ ledger: ConflictCounts)
         -> ReplicationProgressReport.LeaderState
     {
         ReplicationProgressReport.LeaderState(

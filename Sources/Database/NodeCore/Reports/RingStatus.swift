@@ -54,60 +54,60 @@ public struct RingStatus: Equatable, Sendable {
     public var mayStop: Bool
 }
 
-extension Node {
+extension NodeReporter {
     /// Every group of the region but the catalog's own.
     public var placedGroups: [PlacedGroup] {
-        self.catalog.placed.map {
+        self.context.catalog.placed.map {
             PlacedGroup(token: $0.token, nodes: $0.partition.replicas.map(\.node))
         }
     }
 
     public func ringStatus(now: Instant) -> RingStatus {
-        let nodeList = self.catalog.nodeList
-        let lacking = (nodeList.isBalanced ? [] : self.catalog.misplaced).flatMap { partition, wanted in
+        let nodeList = self.context.catalog.nodeList
+        let lacking = (nodeList.isBalanced ? [] : self.context.catalog.misplaced).flatMap { partition, wanted in
             wanted.filter { !partition.isReplicated(on: $0) }
         }
         var awaited = Set(lacking + nodeList.entries.filter { $0.phase == .joining }.map(\.node))
-        awaited.formUnion(self.catalog.moves.inFlight.flatMap { $0.target.map(\.node) })
-        let voters = self.groups[.catalog]?.members.voters.map(\.node) ?? []
+        awaited.formUnion(self.context.catalog.moves.inFlight.flatMap { $0.target.map(\.node) })
+        let voters = self.context.groups[.catalog]?.members.voters.map(\.node) ?? []
         if !nodeList.isBalanced { awaited.formUnion(nodeList.voters.filter { !voters.contains($0) }) }
-        let hosted = self.groups.partitions.compactMap { $0 }
+        let hosted = self.context.groups.partitions.compactMap { $0 }
         return RingStatus(
-            layoutVersion: self.settings.layout.version,
+            layoutVersion: self.context.settings.layout.version,
             adoptedVersion: nodeList.layoutVersion,
-            catalogVersion: self.catalog.version,
-            leadsCatalog: self.leadsCatalog(now: now),
+            catalogVersion: self.context.catalog.version,
+            leadsCatalog: self.context.leadsCatalog(now: now),
             members: self.ringMembers(voters: voters),
-            movesDone: self.catalog.moves.done,
-            movesUndone: self.catalog.moves.undone,
-            inFlight: self.catalog.moves.inFlight.flatMap { self.replicaMoves(of: $0) },
+            movesDone: self.context.catalog.moves.done,
+            movesUndone: self.context.catalog.moves.undone,
+            inFlight: self.context.catalog.moves.inFlight.flatMap { self.replicaMoves(of: $0) },
             movesLeft: lacking.count,
             isBalanced: nodeList.isBalanced,
-            waitsFor: self.turn.peers.liveness.unresponsiveNodes(for: NodeTiming.failureTimeout, now: now)
+            waitsFor: self.context.turn.peers.liveness.unresponsiveNodes(for: NodeTiming.failureTimeout, now: now)
                 .filter(awaited.contains),
             bytesSent: self.rebalancer.traffic.bytesSent,
             bytesReceived: self.rebalancer.traffic.bytesReceived,
             leads: hosted.count {
-                self.catalog.map.serves($0.id) && $0.hasLeaderLease(self.turn.peers, now: now)
+                self.context.catalog.map.serves($0.id) && $0.hasLeaderLease(self.context.turn.peers, now: now)
             },
             leadsForOthers: hosted.count { group in
-                group.isLeader && self.catalog.placement(of: group.id)?.preferredLeader != group.replica
+                group.isLeader && self.context.catalog.placement(of: group.id)?.preferredLeader != group.replica
             },
-            mayStop: nodeList[self.settings.id]?.phase == .drained
-                && self.turn.storage.journal.groups.allSatisfy { $0 == .catalog }
+            mayStop: nodeList[self.context.settings.id]?.phase == .drained
+                && self.context.turn.storage.journal.groups.allSatisfy { $0 == .catalog }
         )
     }
 
     private func ringMembers(voters: [NodeID]) -> [RingStatus.Member] {
         var replicas: [NodeID: Int] = [:]
         var preferred: [NodeID: Int] = [:]
-        for (partition, _) in self.catalog.placed {
+        for (partition, _) in self.context.catalog.placed {
             for replica in partition.replicas { replicas[replica.node, default: 0] += 1 }
         }
-        for partition in self.catalog.tableAndIndexIDs.flatMap(self.catalog.partitions(of:)) {
+        for partition in self.context.catalog.tableAndIndexIDs.flatMap(self.context.catalog.partitions(of:)) {
             preferred[partition.preferredLeader.node, default: 0] += 1
         }
-        return self.catalog.nodeList.entries.map { entry in
+        return self.context.catalog.nodeList.entries.map { entry in
             RingStatus.Member(
                 node: entry.node,
                 phase: entry.phase,
@@ -119,7 +119,7 @@ extension Node {
     }
 
     private func replicaMoves(of move: Move) -> [RingStatus.Move] {
-        let holders = self.catalog.placement(of: move.partition).map(self.catalog.allReplicas) ?? []
+        let holders = self.context.catalog.placement(of: move.partition).map(self.context.catalog.allReplicas) ?? []
         let going = holders.filter { !move.target.contains($0) }.map(\.node)
         let coming = move.arriving.map(\.node)
         return (0..<max(going.count, coming.count)).map { index in

@@ -37,19 +37,19 @@ public struct StreamReport: Sendable {
     public var parts: [Part]
 }
 
-extension Node {
+extension NodeReporter {
     /// Returns a report for each readable stream, from this node's state only.
     public func streamReports(now: Instant) -> [StreamReport] {
-        (self.catalog.sealedTables + self.catalog.tables).flatMap { table in
-            table.streams(at: self.turn.wall, keptFor: self.settings.shards.keptFor).map { stream in
+        (self.context.catalog.sealedTables + self.context.catalog.tables).flatMap { table in
+            table.streams(at: self.context.turn.wall, keptFor: self.context.settings.shards.keptFor).map { stream in
                 StreamReport(
                     table: table.name,
-                    isSealed: self.catalog.table(table.id) == nil,
+                    isSealed: self.context.catalog.table(table.id) == nil,
                     stream: stream,
                     isEnabled: stream == table.settings.stream,
-                    partitionCount: self.catalog.partitions(of: table.id).count,
-                    retiredCount: self.catalog.lineage.retired.count { $0.table == table.id },
-                    parts: self.catalog.partitionsWithWrites(of: table.id).compactMap { partition in
+                    partitionCount: self.context.catalog.partitions(of: table.id).count,
+                    retiredCount: self.context.catalog.lineage.retired.count { $0.table == table.id },
+                    parts: self.context.catalog.partitionsWithWrites(of: table.id).compactMap { partition in
                         self.streamReportPart(of: StreamID(stream.enabledAt), partition.id, now: now)
                     }
                 )
@@ -62,14 +62,14 @@ extension Node {
         _ id: PartitionID,
         now: Instant
     ) -> StreamReport.Part? {
-        guard let group = self.groups[partition: id], group.hasLeaderLease(self.turn.peers, now: now)
+        guard let group = self.context.groups[partition: id], group.hasLeaderLease(self.context.turn.peers, now: now)
         else { return nil }
         let partition = group.partition
         let shards = partition.streams.all
         let own = shards.filter { $0.stream == stream }
-        let keptFor = self.settings.shards.keptFor
+        let keptFor = self.context.settings.shards.keptFor
         let isShortened = partition.streams.shortenedAt.map {
-            self.turn.wall.nanoseconds - min(self.turn.wall.nanoseconds, $0.nanoseconds) < keptFor
+            self.context.turn.wall.nanoseconds - min(self.context.turn.wall.nanoseconds, $0.nanoseconds) < keptFor
         }
         return StreamReport.Part(
             partition: id,
@@ -81,7 +81,7 @@ extension Node {
             bytes: partition.shardBytes(of: stream),
             // A closed partition no longer grows, and leaves its remaining budget to others.
             bytesMax: partition.stage == .closed
-                ? partition.shardBytes(of: stream) : self.turn.settings.shards.bytesMax,
+                ? partition.shardBytes(of: stream) : self.context.turn.settings.shards.bytesMax,
             // Trimming affects only the oldest retained stream and streams with no shards left.
             wasTrimmedEarly: isShortened == true && (own.isEmpty || shards.first?.stream == stream)
         )

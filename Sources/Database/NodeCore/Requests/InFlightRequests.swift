@@ -41,20 +41,10 @@ struct InFlightRequests {
     /// The starts and ends of waits for log entries, if the host records them.
     var waits: [WaitRecord] = []
     var changes = TableChangeQueue()
-    /// Writes whose acknowledgement waits for the global indexes, in immediate mode.
-    var unindexed: [UnindexedWrite] = []
-    /// Changes of tables whose response waits for their completion, in immediate mode.
-    var tableWaits: [TableWait] = []
-    /// Deliveries of pending changes that wait for their destinations.
-    var deliveries: [Delivery] = []
+    
     /// Outcome counters for the transactions that involved this node.
     var transactions = TransactionCounts()
-    /// Partitions with used idempotency tokens that are not yet in their log.
-    var unrecordedTokens: Set<PartitionID> = []
-    /// Replication batches that wait for a leader.
-    var heldBatches = HeldBatches()
-    /// Replication batches that wait for write capacity.
-    var throttledBatches = ThrottledBatches()
+    
     var leaderHints = LeaderHints()
     /// Set while an operation is routed whose fence this node's copy of the catalog has reached.
     var fencedVersion: UInt64?
@@ -62,22 +52,11 @@ struct InFlightRequests {
     /// Starts call IDs at `firstGeneration`, so that responses to an earlier process match no call.
     init(firstGeneration: UInt32) { self.calls = SlotTable(firstGeneration: firstGeneration) }
 
-    /// Whether the node has reached its request limit.
-    var isFull: Bool {
-        self.calls.count + self.parked.count + self.coordinators.count + self.awaiting.count
-            + self.changes.waitingCount + self.unindexed.count + self.tableWaits.count
-            >= NodeLimits.requestsMax
-    }
+    /// The requests here that count toward ``NodeLimits/requestsMax``.
+var count: Int { self.calls.count + self.parked.count + self.coordinators.count + self.awaiting.count + self.changes.waitingCount }
 
-    var hasHeldResponses: Bool {
-        !self.unindexed.isEmpty || !self.tableWaits.isEmpty || !self.deliveries.isEmpty
-    }
-
-    /// Whether any request or batch is retried, or checked for its timeout, in each tick.
-    var needsEveryTick: Bool {
-        !self.parked.isEmpty || self.coordinators.count > 0 || self.hasHeldResponses
-            || !self.unrecordedTokens.isEmpty || !self.heldBatches.isEmpty || !self.throttledBatches.isEmpty
-    }
+/// Whether any request is retried, or checked for its timeout, in each tick.
+var needsEveryTick: Bool { !self.parked.isEmpty || self.coordinators.count > 0 }
 
     /// Registers a request to another node and returns the call ID that the response will carry.
     mutating func registerCall(

@@ -45,7 +45,7 @@ struct CatalogRequest {
     }
 }
 
-extension Node {
+extension NodeContext {
     /// Stores a response and returns the ticket with which a replica releases it.
     mutating func ticket(for pending: PendingResponse) -> WaiterTicket {
         WaiterTicket(self.requests.pending.insert(pending))
@@ -73,51 +73,10 @@ extension Node {
         )
     }
 
-    /// Releases the response whose log entry has been applied.
-    mutating func completeWaiter(_ ticket: WaiterTicket, in group: GroupReplica) {
-        self.recordWaitEnd(ticket, isApplied: true)
-        guard let pending = self.requests.pending.remove(ticket.number) else {
-            preconditionFailure("a ticket is used once")
-        }
-        self.acknowledge(pending, of: group)
-    }
-
-    @inline(__always)
-    mutating func sendResponse(_ pending: consuming PendingResponse) {
-        switch consume pending {
-        case .success(let origin, let response, let note):
-            self.succeed(origin, response, note: note)
-        case .rejection(let origin, let error): self.fail(origin, error)
-        case .work(let origin, let result): self.sendWorkResult(origin, result)
-        case .replication(let batch, let reply):
-            self.outbox.send(.replicated(reply), to: batch.sourceNode)
-        case .catalog:
-            preconditionFailure("catalog commands are answered where they are applied")
-        }
-    }
-
-    /// Fails a request whose replica lost leadership or was removed before the entry was applied.
-    ///
-    /// The entry may still commit, and may already have reached another region.
-    mutating func failWaiter(_ ticket: WaiterTicket, wasRead: Bool) {
-        self.recordWaitEnd(ticket, isApplied: false)
-        guard let pending = self.requests.pending.remove(ticket.number) else {
-            preconditionFailure("a ticket is used once")
-        }
-        self.reportUnknownOutcome(pending, wasRead: wasRead)
-    }
-
-    /// Reports that the node cannot confirm an outcome.
-    ///
-    /// A read is retried at the next leader.
-    mutating func reportUnknownOutcome(_ pending: PendingResponse, wasRead: Bool) {
-        switch pending {
-        case .success(let origin, _, _), .rejection(let origin, _): self.fail(origin, .internalServer)
-        case .catalog(let waiter): self.reject(waiter)
-        case .work(let origin, _):
-            self.sendWorkResult(origin, wasRead ? .notLeader(hint: nil) : .unknown)
-        // Retry with the next leader, which may lack the batch. Applying it is idempotent.
-        case .replication(let batch, _): self.holdBatch(batch)
-        }
-    }
+/// Removes and returns the response whose log entry was applied or lost.
+@inline(__always) mutating func takeResponse(_ ticket: WaiterTicket, isApplied: Bool) -> PendingResponse {
+self.recordWaitEnd(ticket, isApplied: isApplied)
+guard let pending = self.requests.pending.remove(ticket.number) else { preconditionFailure("a ticket is used once") }
+return pending
+}
 }

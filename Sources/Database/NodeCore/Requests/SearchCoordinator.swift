@@ -172,28 +172,6 @@ struct SearchCoordinator {
     }
 }
 
-extension Node {
-    mutating func beginSearch(
-        _ request: SearchVectorsRequest,
-        _ operation: Operation,
-        _ origin: Origin,
-        _ retryUntil: Instant
-    ) throws(ServiceError) {
-        let expressions = try request.expressions()
-        guard let table = self.catalog.servingTable(named: request.table),
-            !self.needsCatalogCheck(forIndex: request.index, of: table)
-        else { return self.confirmMissing(operation, origin, retryUntil) }
-        try table.schema.checkPaths(of: expressions.1)
-        let search = try SearchCoordinator(
-            request,
-            expressions,
-            of: table,
-            origin: origin,
-            deadline: retryUntil
-        )
-        self.startCoordinator(.search(search))
-    }
-}
 
 extension TableRecord {
     /// Rejects a Query or Scan of a vector index.

@@ -47,6 +47,3 @@ public struct DuplicateRule: Sendable {
     }
 }
 
-extension Node {
-    public var duplicateRules: [DuplicateRule] { self.triggers.duplicateRules }
-}

@@ -104,7 +104,7 @@ final class NodeTracer {
         case .ended(let ticket, let isApplied, let at):
             let ended = self.entries.endEntry(ticket, isApplied: isApplied, at: at.nanoseconds)
             guard let (position, parent) = ended, isApplied,
-                let owed = node.unreplicatedChange(in: position.partition, at: position.index)
+                let owed = node.inspector.unreplicatedChange(in: position.partition, at: position.index)
             else { return }
             self.changes.beginShipments(of: owed, in: position.partition, parent: parent, at: at.nanoseconds)
         }

@@ -148,7 +148,7 @@ final class SimulatedRestore {
 
     private func itemViolation(on machine: Machine) -> String? {
         let world = self.requests.world
-        for replica in machine.process?.loop.node.servingReplicas(of: self.name) ?? [] {
+        for replica in machine.process?.loop.node.reporter.servingReplicas(of: self.name) ?? [] {
             var held: [Item] = []
             world.eachVersion(on: machine, replica.id) {
                 if let item = $0.record.item { held.append(item) }

@@ -96,7 +96,7 @@ struct RaftSafetyChecks {
         while self.seen[machine.index].count < slots { self.seen[machine.index].append(nil) }
         // A group that was not flushed is as it was.
         for slot in process.loop.withNode({ $0.flushedSlots }) {
-            guard let view = process.loop.withNode({ $0.groupView(at: slot) }) else {
+            guard let view = process.loop.withNode({ $0.inspector.groupView(at: slot) }) else {
                 self.forget(slot, of: machine)
                 continue
             }
@@ -196,9 +196,9 @@ struct RaftSafetyChecks {
         let last = view.last.index
         guard
             let entries = process.loop.withNode({
-                $0.entries(from: first, through: last, slot: view.slot)
+                $0.inspector.entries(from: first, through: last, slot: view.slot)
             }),
-            var previous = process.loop.withNode({ $0.term(at: from, slot: view.slot) })
+            var previous = process.loop.withNode({ $0.inspector.term(at: from, slot: view.slot) })
         else { return from }
         var reached = from
         for entry in entries {
@@ -244,7 +244,7 @@ struct RaftSafetyChecks {
             let position = self.records[record].committed[commit.index.value],
             commit.index > view.base.index
         else { return }
-        let term = process.loop.withNode { $0.term(at: commit.index, slot: view.slot) }
+        let term = process.loop.withNode { $0.inspector.term(at: commit.index, slot: view.slot) }
         if view.last.index < commit.index || (term != nil && term != Term(position.term)) {
             self.reportViolation(
                 "\(location()): leads term \(view.term.value) without entry "
@@ -265,7 +265,7 @@ struct RaftSafetyChecks {
         var index = max(from, view.base.index)
         while index < view.commit {
             index = LogIndex(index.value + 1)
-            guard let term = process.loop.withNode({ $0.term(at: index, slot: view.slot) }) else {
+            guard let term = process.loop.withNode({ $0.inspector.term(at: index, slot: view.slot) }) else {
                 continue
             }
             let position = Position(index: index.value, term: term.value)

@@ -53,9 +53,9 @@ extension World {
         }
         for machine in self.machines where !machine.disk.isCorrupt {
             guard let process = machine.process else { continue }
-            for replica in process.loop.node.servingReplicas(of: WorkloadRequestBuilder.table) {
+            for replica in process.loop.node.reporter.servingReplicas(of: WorkloadRequestBuilder.table) {
                 var seen: Set<Pair> = []
-                let entries = try? process.loop.node.conflicts(
+                let entries = try? process.loop.node.reporter.conflicts(
                     of: replica.id,
                     after: 0,
                     max: 100_000

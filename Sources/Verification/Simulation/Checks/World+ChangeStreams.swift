@@ -28,7 +28,7 @@ extension World {
     /// Returns the first violation in the shards on one machine.
     func streamViolation(_ plan: TablePlan, _ forms: WorkloadRequestBuilder, on machine: Machine) -> String? {
         guard let stream = plan.stream, let process = machine.process else { return nil }
-        return self.streamViolation(in: process.loop.node.writtenPartitions(of: WorkloadRequestBuilder.table), machine) {
+        return self.streamViolation(in: process.loop.node.reporter.writtenPartitions(of: WorkloadRequestBuilder.table), machine) {
             self.replayViolation(in: $0, stream: stream, builder: forms, on: machine, partition: $1)
         }
     }
@@ -36,7 +36,7 @@ extension World {
     /// Checks the streams of every table that has had this name, since streams outlive tables.
     func streamViolation(ofAll table: String, on machine: Machine) -> String? {
         guard let process = machine.process, !machine.isSyncing else { return nil }
-        let partitions = process.loop.node.streamedPartitions(ofAll: table)
+        let partitions = process.loop.node.reporter.streamedPartitions(ofAll: table)
         return self.streamViolation(in: partitions, machine) { changes, _ in
             var replay = StreamReplayState(isComplete: changes.isComplete, hasOldImages: true)
             for record in changes.records {
@@ -52,10 +52,10 @@ extension World {
         var writes: Set<[UInt8]> = []
         for machine in self.machines(in: region) {
             guard let process = machine.process, !machine.disk.isCorrupt,
-                process.loop.node.keepsAllStreams
+                process.loop.node.reporter.keepsAllStreams
             else { return nil }
-            for partition in process.loop.node.streamedPartitions(ofAll: table) {
-                let changes = try? process.loop.node.streamedChanges(partition)
+            for partition in process.loop.node.reporter.streamedPartitions(ofAll: table) {
+                let changes = try? process.loop.node.inspector.streamedChanges(partition)
                 for record in changes?.records ?? [] {
                     if let write = record.current?.writeID { writes.insert(write) }
                 }
@@ -73,7 +73,7 @@ extension World {
         for partition in partitions {
             let violation: String?
             do throws(StreamReadError) {
-                guard let changes = try process.loop.node.streamedChanges(partition) else { continue }
+                guard let changes = try process.loop.node.inspector.streamedChanges(partition) else { continue }
                 violation = judge(changes, partition)
             } catch {
                 violation = "cannot be read: \(error)"

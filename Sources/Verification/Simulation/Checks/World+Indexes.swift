@@ -23,7 +23,7 @@ extension World {
     /// table.
     func indexRecords(of table: String, _ region: Int) -> [[IndexRecord]?] {
         self.machines(in: region).compactMap { machine in
-            machine.process.map { $0.loop.node.indexRecords(of: table) }
+            machine.process.map { $0.loop.node.reporter.indexRecords(of: table) }
         }
     }
 
@@ -65,7 +65,7 @@ extension World {
         var missing = expected
         var known: [PartitionID: (machine: Machine, entries: IndexEntryImages)] = [:]
         for machine in self.machines(in: region) {
-            for replica in machine.process?.loop.node.hostedIndexReplicas ?? []
+            for replica in machine.process?.loop.node.reporter.hostedIndexReplicas ?? []
             where replica.table == forms.table && replica.index == name {
                 let (found, fault) = self.indexEntries(on: machine, partition: replica.partition, builder: forms)
                 if let fault { return "index \(name) on \(self.name(machine.index)): \(fault)" }
@@ -120,7 +120,7 @@ extension World {
         var entries: IndexEntryImages = [:]
         var led: [KeyRange] = []
         for machine in self.machines(in: region) {
-            let replicas = machine.process?.loop.node.servingReplicas(of: forms.table) ?? []
+            let replicas = machine.process?.loop.node.reporter.servingReplicas(of: forms.table) ?? []
             for replica in replicas where replica.isLeader {
                 guard !led.contains(where: replica.range.overlaps) else { return nil }
                 led.append(replica.range)
@@ -183,8 +183,8 @@ extension World {
         guard !locals.isEmpty, let process = machine.process, !machine.disk.isCorrupt else {
             return nil
         }
-        for replica in process.loop.node.hostedPartitions where replica.table == forms.table {
-            let isInstalling = process.loop.node.groupViews.contains {
+        for replica in process.loop.node.reporter.hostedPartitions where replica.table == forms.table {
+            let isInstalling = process.loop.node.reporter.groupViews.contains {
                 $0.id == replica.partition && $0.isInstalling
             }
             guard !isInstalling else { continue }

@@ -9,7 +9,7 @@ extension World {
         for region in regions {
             var known: [PartitionID: UInt64] = [:]
             for machine in self.machines(in: region) {
-                for replica in machine.process?.loop.node.hostedPartitions ?? [] {
+                for replica in machine.process?.loop.node.reporter.hostedPartitions ?? [] {
                     let sum = self.transactionRecordsHash(on: machine, partition: replica.partition)
                     guard known[replica.partition] ?? sum == sum else { return false }
                     known[replica.partition] = sum

@@ -44,7 +44,7 @@ extension World {
     var hasLostReplica: Bool {
         guard self.now.since(Self.start) >= self.plan.time.span(of: .denial) else { return false }
         return self.machines.contains { machine in
-            let tables = machine.process?.loop.node.status(now: self.uptime).tables ?? []
+            let tables = machine.process?.loop.node.reporter.status(now: self.uptime).tables ?? []
             return tables.contains {
                 $0.name == WorkloadRequestBuilder.table && $0.replicas.count < self.plan.regions.count
             }

@@ -128,7 +128,7 @@ final class TargetedFaultInjector {
     private func pendingChanges(on machine: Machine, to destination: String?) -> [WaitingChange] {
         let filter = ChangeFilter(table: WorkloadRequestBuilder.table, destination: destination)
         let list = try? machine.process?.loop.node
-            .pendingChanges(filter, limit: Self.listedMax, now: self.world.uptime)
+            .reporter.pendingChanges(filter, limit: Self.listedMax, now: self.world.uptime)
         return list?.changes ?? []
     }
 

@@ -40,7 +40,7 @@ struct RebalanceSafetyChecks {
         guard let process = machine.process else { return nil }
         if let text = self.checkErasedReplicas(on: machine, process: process, world: world) { return text }
         for slot in process.loop.withNode({ $0.flushedSlots }) {
-            guard let view = process.loop.withNode({ $0.groupView(at: slot) }), view.id != .catalog
+            guard let view = process.loop.withNode({ $0.inspector.groupView(at: slot) }), view.id != .catalog
             else {
                 continue
             }
@@ -49,7 +49,7 @@ struct RebalanceSafetyChecks {
             if self.records[key]?.erased.contains(view.replica) == true {
                 text = "reuses the ID of an erased replica"
             } else if view.isLeader,
-                let members = process.loop.withNode({ $0.configuration(slot: slot) })
+                let members = process.loop.withNode({ $0.inspector.configuration(slot: slot) })
             {
                 text = self.checkMembership(view, members: members, key: key, world: world)
             }
@@ -66,10 +66,10 @@ struct RebalanceSafetyChecks {
         let version = process.loop.withNode { $0.catalogVersion }
         let before = self.hosted[machine.index] ?? Hosted()
         guard before.versions != (version, version) else { return nil }
-        let names = process.loop.withNode { $0.groupViews }.map { (id: $0.id, replica: $0.replica) }
+        let names = process.loop.withNode { $0.reporter.groupViews }.map { (id: $0.id, replica: $0.replica) }
         self.hosted[machine.index] = Hosted(names: names, versions: (before.versions.1, version))
         for name in before.names
-        where !names.contains(where: { $0 == name }) && process.loop.node.isPlaced(name.id) {
+        where !names.contains(where: { $0 == name }) && process.loop.node.reporter.isPlaced(name.id) {
             let key = GroupKey(region: machine.region, group: name.id)
             self.records[key, default: Record()].erased.append(name.replica)
             guard self.records[key]!.members.voters.contains(name.replica) else { continue }
@@ -127,9 +127,9 @@ struct RebalanceSafetyChecks {
         let machine = world.machines[Int(replica.node.index)]
         guard machine.incarnation == replica.incarnation, let process = machine.process,
             // Its catalog may know that the table is gone.
-            process.loop.node.isPlaced(id)
+            process.loop.node.reporter.isPlaced(id)
         else { return nil }
-        let view = process.loop.node.groupViews.first { $0.id == id && $0.replica == replica }
+        let view = process.loop.node.reporter.groupViews.first { $0.id == id && $0.replica == replica }
         return view?.last.index ?? .zero
     }
 }

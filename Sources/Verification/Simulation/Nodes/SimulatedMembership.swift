@@ -138,7 +138,7 @@ final class SimulatedMembership {
             machine.isAlive ? [machine] : self.world.machines(in: self.world.regionOfNode[node])
         return witnesses.contains { witness in
             guard witness.isRunnable, !witness.isSuspended,
-                let status = witness.process?.loop.node.ringStatus(now: self.world.uptime),
+                let status = witness.process?.loop.node.reporter.ringStatus(now: self.world.uptime),
                 status.adoptedVersion >= self.changedAt[node]
             else { return false }
             guard witness !== machine else { return status.mayStop }

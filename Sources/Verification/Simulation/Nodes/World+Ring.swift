@@ -23,7 +23,7 @@ extension World {
         let version = self.membership.layout.version
         guard version > 0 else { return true }
         return self.machines(in: region).allSatisfy { machine in
-            guard let status = machine.process?.loop.node.ringStatus(now: self.uptime) else {
+            guard let status = machine.process?.loop.node.reporter.ringStatus(now: self.uptime) else {
                 return false
             }
             return status.adoptedVersion == version && status.isBalanced
@@ -58,19 +58,19 @@ extension World {
         guard let process = machine.process else { return nil }
         let name = self.name(machine.index)
         let ring = self.membership.layout.ring(of: machine.region)
-        let groups = process.loop.node.placedGroups
+        let groups = process.loop.node.reporter.placedGroups
         let wanted = groups.map { ring.replicas(for: $0.token, count: self.plan.replicationFactor) }
         guard zip(groups, wanted).allSatisfy({ Set($0.nodes) == Set($1) }) else {
             return "the partition map of \(name) does not match the hash ring"
         }
         // Exclude the catalog's replica.
         let (held, share) = (
-            process.loop.node.groupViews.count - 1, wanted.count { $0.contains(machine.id) }
+            process.loop.node.reporter.groupViews.count - 1, wanted.count { $0.contains(machine.id) }
         )
         guard held == share else {
             return "\(name) holds \(held) replicas instead of \(share)"
         }
-        let status = process.loop.node.ringStatus(now: self.uptime)
+        let status = process.loop.node.reporter.ringStatus(now: self.uptime)
         guard status.leadsForOthers == 0 else {
             return "\(name) leads partitions assigned to other leaders"
         }
@@ -87,7 +87,7 @@ extension World {
     /// Reports records on a live machine's disk that belong to none of its replicas.
     func strayRecordsViolation(on machine: Machine) -> String? {
         guard let process = machine.process else { return nil }
-        let prefixes = process.loop.node.groupViews.map { PartitionKeys.prefix($0.id) }
+        let prefixes = process.loop.node.reporter.groupViews.map { PartitionKeys.prefix($0.id) }
         var count = 0
         for space in StoreSpace.allCases where space != .meta {
             machine.disk.items.eachRecord(space, from: [], to: nil) { key, _ in

@@ -107,7 +107,7 @@ final class DisassociationWorkload {
         let staying = self.world.plan.regions.indices.filter { !self.departing.contains($0) }
         return self.world.plan.regions.indices.allSatisfy { region in
             self.world.machines(in: region).allSatisfy { machine in
-                let table = machine.process?.loop.node.regionalTableState(WorkloadRequestBuilder.table)
+                let table = machine.process?.loop.node.reporter.regionalTableState(WorkloadRequestBuilder.table)
                 return table?.status == .active
                     && table?.regions.map { Int($0.rank) }
                         == (staying.contains(region) ? staying : [region])

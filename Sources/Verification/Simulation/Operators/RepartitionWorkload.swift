@@ -116,7 +116,7 @@ extension World {
     /// Describes an unfinished split or merge in these regions, if any.
     func unfinishedRepartition(in regions: [Int]) -> String? {
         for machine in self.machines where regions.contains(Int(machine.region.rank)) {
-            guard let text = machine.process?.loop.node.unfinishedRepartition else { continue }
+            guard let text = machine.process?.loop.node.reporter.unfinishedRepartition else { continue }
             return "\(self.name(machine.index)): \(text)"
         }
         return nil

@@ -101,7 +101,7 @@ final class TableChurnWorkload {
         let machines = self.world.machines(in: region)
         let index = self.operators[number].source.number(below: machines.count)
         let machine = machines[index]
-        let exists = machine.process?.loop.node.regionalTableState(Self.table) != nil
+        let exists = machine.process?.loop.node.reporter.regionalTableState(Self.table) != nil
         let step = self.operators[number].source.nextStep(
             exists: exists,
             own: region,
@@ -200,10 +200,10 @@ final class TableChurnWorkload {
     func checkTurn(of machine: Machine) -> String? {
         guard let process = machine.process else { return nil }
         self.turns += 1
-        let version = process.loop.withNode { $0.tableVersion(Self.table) }
+        let version = process.loop.withNode { $0.reporter.tableVersion(Self.table) }
         if version != self.seen[machine.index] {
             self.seen[machine.index] = version
-            if let violation = self.checkTable(process.loop.node.regionalTableState(Self.table), on: machine) {
+            if let violation = self.checkTable(process.loop.node.reporter.regionalTableState(Self.table), on: machine) {
                 return violation
             }
         }
@@ -245,7 +245,7 @@ final class TableChurnWorkload {
     private func recordDeletedIncarnations() {
         guard self.world.listed.allSatisfy(\.isAlive) else { return }
         let incarnations = self.world.machines.compactMap {
-            $0.process?.loop.node.regionalTableState(Self.table)?.incarnation
+            $0.process?.loop.node.reporter.regionalTableState(Self.table)?.incarnation
         }
         for incarnation in self.creationTimes.keys where !incarnations.contains(incarnation) { self.deletedEverywhere.insert(incarnation) }
     }
@@ -253,7 +253,7 @@ final class TableChurnWorkload {
     /// An item that was acknowledged before its table was made.
     private func resurrectedItem(on machine: Machine) -> String? {
         guard !machine.isSyncing,
-            let incarnation = machine.process?.loop.node.regionalTableState(Self.table)?.incarnation,
+            let incarnation = machine.process?.loop.node.reporter.regionalTableState(Self.table)?.incarnation,
             let createdAt = self.creationTimes[incarnation]
         else { return nil }
         for version in self.world.versions(on: machine, of: Self.table) {
@@ -275,7 +275,7 @@ final class TableChurnWorkload {
         for region in self.world.plan.regions.indices {
             let name = self.world.plan.regions[region].name
             let views = self.world.machines(in: region).map {
-                $0.process?.loop.node.regionalTableState(Self.table)
+                $0.process?.loop.node.reporter.regionalTableState(Self.table)
             }
             guard let first = views.first, views.allSatisfy({ $0 == first }) else {
                 return "nodes of \(name) disagree about table \(Self.table)"

@@ -47,7 +47,7 @@ struct TableNameReuseMonitor {
         if self.isSameTable(since: snapshot) { self.keys.insert(key) }
         guard let active = snapshot.active else { return nil }
         for machine in machines {
-            guard let table = machine.process?.loop.node.regionalTableState(TableChurnWorkload.table),
+            guard let table = machine.process?.loop.node.reporter.regionalTableState(TableChurnWorkload.table),
                 table.id < active,
                 world.versions(on: machine, of: TableChurnWorkload.table)
                     .contains(where: { $0.record.item?.writeID == write })

@@ -33,7 +33,7 @@ extension SimulationRun {
         guard let sampler = self.world.sampler else { return }
         let changed = sampler.recordTurn(machine, at: self.world.now)
         // Child partitions and moved replicas gain or lose items without applying a version.
-        let replicas = machine.process?.loop.node.servingReplicas(of: WorkloadRequestBuilder.table) ?? []
+        let replicas = machine.process?.loop.node.reporter.servingReplicas(of: WorkloadRequestBuilder.table) ?? []
         let served = replicas.filter(\.isOpen).map(\.id)
         let before = sampler.served.updateValue(served, forKey: machine.index)
         if before != served || changed.contains(where: { $0 != .catalog }) {

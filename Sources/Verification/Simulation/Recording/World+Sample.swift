@@ -6,7 +6,7 @@ import RaftGroups
 extension World {
     /// Samples the cluster, with `paused` returning a region's paused replication destinations.
     func sample(paused: (Int) -> [Int]) -> SimulationSample {
-        let views = self.machines.map { $0.process?.loop.node.groupViews ?? [] }
+        let views = self.machines.map { $0.process?.loop.node.reporter.groupViews ?? [] }
         var sample = SimulationSample(
             at: self.now,
             states: self.machines.map { self.state(of: $0, views[$0.index]) },
@@ -45,7 +45,7 @@ extension World {
         var route = SimulationSample.RegionLink(from: from, to: to, link: .open, isPartial: false)
         let running = self.machines(in: from).filter { $0.isAlive && !$0.isPaused }
         for machine in running {
-            for lag in machine.process!.loop.node.outboundLag(now: self.uptime)
+            for lag in machine.process!.loop.node.reporter.outboundLag(now: self.uptime)
             where Int(lag.destination.rank) == to {
                 route.behind = (route.behind ?? 0) + lag.backlogChanges
                 route.oldest = max(route.oldest ?? 0, lag.watermarkAge)

@@ -12,7 +12,7 @@ struct QuorumDurabilityMonitor {
     /// Checks a machine after its turn, and returns any violation.
     mutating func checkTurn(of machine: Machine, in world: World) -> String? {
         let region = Int(machine.region.rank)
-        for log in machine.process?.loop.withNode({ $0.sharedLogs(now: world.uptime) }) ?? [] {
+        for log in machine.process?.loop.withNode({ $0.inspector.sharedLogs(now: world.uptime) }) ?? [] {
             let index = self.logs.firstIndex { $0.keys == log.keys } ?? self.logs.count
             if index == self.logs.count {
                 self.logs.append((log.keys, world.plan.regions.map { _ in 0 }))

@@ -78,7 +78,7 @@ final class StrongTableOperator {
 
     private func isSoleReplica(_ region: Int) -> Bool {
         self.world.machines(in: region).allSatisfy { machine in
-            let tables = machine.process?.loop.node.status(now: self.world.uptime).tables ?? []
+            let tables = machine.process?.loop.node.reporter.status(now: self.world.uptime).tables ?? []
             return tables.contains {
                 $0.name == WorkloadRequestBuilder.table && $0.replicas.count <= 1 && $0.status == "ACTIVE"
             }

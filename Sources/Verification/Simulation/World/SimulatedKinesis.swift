@@ -69,7 +69,7 @@ extension SimulationRun {
         let isActive = self.require(within: .seconds(30), or: "Kinesis stays ENABLING in \(name)") {
             machine.process?.loop.node.table(named: table)?.options.kinesis.first?.status == .active
         }
-        guard isActive, let stream = machine.process?.loop.node.stream(of: table) else { return }
+        guard isActive, let stream = machine.process?.loop.node.reporter.stream(of: table) else { return }
         self.sendUntilSuccess(.table(.option(.putPolicy(stream, text: name, expected: nil))), in: region)
         self.world.functions.kinesis.rejectsOneOf = share
         self.world.functions.kinesis.tables[name] =
@@ -95,8 +95,8 @@ extension World {
         guard !process.loop.node.hasWaitingTriggers else {
             return "the Kinesis destination on \(self.name(machine.index)) stays blocked"
         }
-        for partition in process.loop.node.writtenPartitions(of: WorkloadRequestBuilder.table) {
-            for record in (try? process.loop.node.streamedChanges(partition))?.records ?? [] {
+        for partition in process.loop.node.reporter.writtenPartitions(of: WorkloadRequestBuilder.table) {
+            for record in (try? process.loop.node.inspector.streamedChanges(partition))?.records ?? [] {
                 let sequence = record.position.number
                 let id = SimulatedKinesis.Change(
                     region: region,

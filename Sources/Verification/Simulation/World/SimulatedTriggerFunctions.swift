@@ -123,7 +123,7 @@ struct SimulatedTriggerFunctions {
 
     /// Checks that leaders call in term order, on which the order of redelivered changes depends.
     private mutating func checkLeader(_ machine: Machine, of shard: Shard) {
-        let group = machine.process?.loop.node.groupViews.first {
+        let group = machine.process?.loop.node.reporter.groupViews.first {
             UInt32(truncatingIfNeeded: $0.id.number) == shard.partition
         }
         guard let term = group?.term else { return }
@@ -194,19 +194,19 @@ extension World {
     func triggerViolation(_ forms: WorkloadRequestBuilder, on machine: Machine) -> String? {
         if let fault = self.functions.violation { return fault }
         guard let process = machine.process, !machine.disk.isCorrupt,
-            process.loop.node.hasTriggers(WorkloadRequestBuilder.table)
+            process.loop.node.reporter.hasTriggers(WorkloadRequestBuilder.table)
         else { return nil }
         // This also covers records that the stream has already trimmed.
         guard !process.loop.node.hasWaitingTriggers else {
             return "a trigger of \(self.name(machine.index)) never becomes idle"
         }
-        let tags = process.loop.node.knownTriggers.map(\.description.trigger.settings.tags)
+        let tags = process.loop.node.reporter.knownTriggers.map(\.description.trigger.settings.tags)
         if self.functions.isFiltered, !tags.contains(FilteredMapping.tags) {
             return "\(self.name(machine.index)) has lost the tags of its mapping"
         }
         let region = process.loop.node.settings.regionName
-        for partition in process.loop.node.writtenPartitions(of: WorkloadRequestBuilder.table) {
-            guard let streamed = try? process.loop.node.streamedChanges(partition) else { continue }
+        for partition in process.loop.node.reporter.writtenPartitions(of: WorkloadRequestBuilder.table) {
+            guard let streamed = try? process.loop.node.inspector.streamedChanges(partition) else { continue }
             let shard = SimulatedTriggerFunctions.Shard(
                 region: region,
                 partition: UInt32(truncatingIfNeeded: partition.number)

@@ -16,8 +16,8 @@ extension World {
             if machine.isSyncing { words.append("syncing") }
             if machine.isSuspended { words.append("suspended") }
             if let node = machine.process {
-                if node.loop.node.reachability(now: self.uptime) == .byFew { words.append("isolated") }
-                let ring = node.loop.node.ringStatus(now: self.uptime)
+                if node.loop.node.reporter.reachability(now: self.uptime) == .byFew { words.append("isolated") }
+                let ring = node.loop.node.reporter.ringStatus(now: self.uptime)
                 if ring.layoutVersion > 0 {
                     let members = ring.members.map { "\($0.node.index) \($0.phase)" }
                     words.append(
@@ -36,7 +36,7 @@ extension World {
                     "no stream to " + disconnected.map { self.name($0) }.joined(separator: ", ")
                 )
             }
-            for lag in machine.process?.loop.node.outboundLag(now: self.uptime) ?? []
+            for lag in machine.process?.loop.node.reporter.outboundLag(now: self.uptime) ?? []
             where lag.backlogChanges > 0 {
                 words.append(
                     "\(lag.backlogChanges) changes for "
@@ -51,8 +51,8 @@ extension World {
 
     private func groupLines(_ machine: Machine) -> [String] {
         guard let process = machine.process else { return [] }
-        return process.loop.node.groupViews.map { view in
-            let configuration = process.loop.node.configuration(slot: view.slot)
+        return process.loop.node.reporter.groupViews.map { view in
+            let configuration = process.loop.node.inspector.configuration(slot: view.slot)
             let role =
                 view.isLeader ? (view.isLeaderReady ? "leads" : "leads, not ready") : "follows"
             let leader = view.leader.map { self.name(Int($0.node.index)) } ?? "nobody"
@@ -67,7 +67,7 @@ extension World {
                 + (view.isInstalling ? ", installing" : "")
                 + ", voters \(voters.joined(separator: " "))"
                 + (learners.isEmpty ? "" : ", learners \(learners.joined(separator: " "))")
-                + process.loop.node.indexProgressDescriptions(slot: view.slot).map { "; \($0)" }.joined()
+                + process.loop.node.inspector.indexProgressDescriptions(slot: view.slot).map { "; \($0)" }.joined()
         }
     }
 }

@@ -37,7 +37,7 @@ extension World {
             if let since = machine.pausedSince {
                 if self.now.since(since) > .milliseconds(600) { reachability = .byFew }
             } else if let process = machine.process, !machine.isSyncing {
-                reachability = process.loop.withNode { $0.reachability(now: self.uptime) }
+                reachability = process.loop.withNode { $0.reporter.reachability(now: self.uptime) }
             }
             machine.reachability = reachability
         }
@@ -61,10 +61,10 @@ extension World {
             let replicas = group != .catalog ? copies : machines.count < 3 ? 1 : 3
             let isComplete = machines.contains { machine in
                 guard let process = machine.process,
-                    let view = process.loop.node.groupViews.first(where: { $0.id == group })
+                    let view = process.loop.node.reporter.groupViews.first(where: { $0.id == group })
                 else { return false }
                 return view.isLeader
-                    && process.loop.withNode { $0.isFullyReplicated(slot: view.slot, replicas: replicas) }
+                    && process.loop.withNode { $0.reporter.isFullyReplicated(slot: view.slot, replicas: replicas) }
             }
             if !isComplete { return false }
         }
@@ -74,7 +74,7 @@ extension World {
     /// Whether every partition of a region has all its replicas, with none still being rebuilt.
     func isRebuilt(_ region: Int) -> Bool {
         let machines = self.machines(in: region)
-        let views = machines.flatMap { $0.process?.loop.node.groupViews ?? [] }
+        let views = machines.flatMap { $0.process?.loop.node.reporter.groupViews ?? [] }
         return self.groups(in: region).allSatisfy { group in
             group == .catalog
                 || views.count { $0.id == group && $0.canServeReads }
@@ -97,7 +97,7 @@ extension World {
             $0.isAlive && !$0.isPaused && $0.incarnation > 0
         }
         let incarnations = responsive.map { ReplicaID(node: $0.id, incarnation: $0.incarnation) }
-        let led = responsive.flatMap { $0.process!.loop.node.groupRedundancy(now: self.uptime) }
+        let led = responsive.flatMap { $0.process!.loop.node.reporter.groupRedundancy(now: self.uptime) }
         let lost = nodes.map { self.machines[$0].id }
         return !led.isEmpty && led.allSatisfy { $0.corrected(by: incarnations).survives(losing: lost) }
             && self.groups(in: region).allSatisfy { id in led.contains { $0.id == id } }
@@ -107,7 +107,7 @@ extension World {
     func groups(in region: Int) -> [PartitionID] {
         var found: [PartitionID] = []
         for machine in self.machines(in: region) {
-            for view in machine.process?.loop.node.groupViews ?? []
+            for view in machine.process?.loop.node.reporter.groupViews ?? []
             where !found.contains(view.id) { found.append(view.id) }
         }
         return found.sorted()
@@ -116,7 +116,7 @@ extension World {
     /// Every partition of the table has a leader that serves, in this region.
     func serves(_ table: String, in region: Int) -> Bool {
         let led = self.machines(in: region).flatMap { machine in
-            (machine.process?.loop.node.servingReplicas(of: table) ?? []).filter(\.isLeader)
+            (machine.process?.loop.node.reporter.servingReplicas(of: table) ?? []).filter(\.isLeader)
         }
         return KeyRangeProgress(covering: led.map(\.range)).covers(.whole)
     }
@@ -125,7 +125,7 @@ extension World {
     func backlog(among regions: [Int]) -> UInt64 {
         var sum: UInt64 = 0
         for machine in self.machines where regions.contains(Int(machine.region.rank)) {
-            for lag in machine.process?.loop.node.outboundLag(now: self.uptime) ?? []
+            for lag in machine.process?.loop.node.reporter.outboundLag(now: self.uptime) ?? []
             where regions.contains(Int(lag.destination.rank)) && lag.table == WorkloadRequestBuilder.table {
                 sum += lag.backlogChanges
             }
@@ -139,7 +139,7 @@ extension World {
     func digest(of table: String, in region: Int) -> UInt64? {
         var known: [ServingReplica] = []
         for machine in self.machines(in: region) {
-            for replica in machine.process?.loop.node.servingReplicas(of: table) ?? [] {
+            for replica in machine.process?.loop.node.reporter.servingReplicas(of: table) ?? [] {
                 guard let other = known.first(where: { $0.range.overlaps(replica.range) }) else {
                     known.append(replica)
                     continue
@@ -161,13 +161,13 @@ extension World {
 
     func isActive(_ table: String, in region: Int) -> Bool {
         self.machines(in: region).filter(\.isAlive).allSatisfy { machine in
-            machine.process!.loop.node.isActive(table)
+            machine.process!.loop.node.reporter.isActive(table)
         }
     }
 
     /// Entries of the conflict ledgers, counted once for each region and partition.
     var conflictCount: UInt64 {
-        self.machines.reduce(0) { $0 + ($1.process?.loop.node.conflictCount ?? 0) }
+        self.machines.reduce(0) { $0 + ($1.process?.loop.node.reporter.conflictCount ?? 0) }
     }
 
     /// One stored version of an item.
@@ -177,7 +177,7 @@ extension World {
     func versions(on machine: Machine, of table: String = WorkloadRequestBuilder.table) -> [StoredVersion] {
         guard let process = machine.process else { return [] }
         var found: [StoredVersion] = []
-        for replica in process.loop.node.hostedPartitions where replica.table == table {
+        for replica in process.loop.node.reporter.hostedPartitions where replica.table == table {
             self.eachVersion(on: machine, replica.partition) { found.append($0) }
         }
         return found

@@ -1,0 +1,129 @@
+import Catalog
+import DataModel
+import DynamoAPI
+import GlobalReplication
+import PartitionStore
+import Placement
+import Primitives
+import Raft
+import RaftGroups
+
+/// Table operations, which the ``ControlPlane`` validates and the catalog applies.
+extension CatalogController {
+    func controlPlane(_ context: NodeContext) -> ControlPlane {
+        ControlPlane(
+            context.catalog,
+            self.reconciler,
+            context.settings.layout,
+            partitionsPerTable: context.settings.partitionsPerTable,
+            wall: context.turn.wall,
+            hasKinesis: context.settings.hasKinesis,
+            limitsChanges: context.admission.isThrottling
+        )
+    }
+
+    func keyController(_ context: NodeContext) -> TableKeyService {
+        TableKeyService(
+            self.keys.book,
+            context.catalog,
+            context.settings.layout,
+            context.settings.time,
+            now: context.turn.clocks.unskewed
+        )
+    }
+
+    /// Executes a table operation on the catalog leader.
+    ///
+    /// `free` lists the regions that have confirmed that a new replica's name is unused.
+    mutating func executeTableOperation(
+        _ operation: TableOperation,
+        _ origin: Origin,
+        retryUntil: Instant,
+        free: [RegionID] = [], _ context: inout NodeContext
+    ) -> RouteAction {
+        var hasItems = false
+        if case .update(let request) = operation, request.isStrong,
+            let table = context.catalog.table(named: request.table)
+        {
+            hasItems = self.description(of: table, context).itemCount > 0
+        }
+        do throws(ServiceError) {
+            let admitted = try self.keyController(context).resolvingKeys(in: operation)
+            switch try self.controlPlane(context).decide(admitted, free: free, hasItems: hasItems) {
+            case .respond(let response): return .succeed(response)
+            case .describe(let table):
+                return .succeed(.table(self.description(of: table, context)))
+            case .propose(let command, let table, let reply):
+                try context.features.check(command)
+                var caller = CatalogRequest(operation, origin, retryUntil: retryUntil, table: table)
+                caller.response = reply
+                guard context.requests.changes.begin(caller) else { return .wait }
+return context.proposeToCatalog(command, .client(caller)) ? .wait : .abortChange(caller)
+            case .checkNameIsFree(let region):
+                guard case .update(let request) = operation else {
+                    preconditionFailure("only an UpdateTable adds replicas")
+                }
+                let name = request.table
+                var caller = CatalogRequest(operation, origin, retryUntil: retryUntil, table: name)
+                caller.free = free
+                return self.checkTableExists(caller, in: region, &context)
+            case .dissolve(let id):
+                let name = context.catalog.table(id)!.name
+                let caller = CatalogRequest(operation, origin, retryUntil: retryUntil, table: name)
+                guard self.dissolves.begin(caller, of: id, now: context.turn.now) else {
+                    throw .resourceChanging
+                }
+                self.requestSurvivors(&context)
+return .wait
+            }
+        } catch {
+            if self.queue(operation, origin, after: error, until: retryUntil, &context) { return .wait }
+            return .fail(error)
+        }
+    }
+
+    /// Makes the first partition of each dissolving MRSC table propose a survivor to its shared
+    /// log.
+    mutating func requestSurvivors(_ context: inout NodeContext) {
+        for (partition, log) in self.dissolves.logsNeedingSurvivor(context.catalog, context.groups) {
+            if context.localLeader(of: partition.id) != nil {
+                self.proposeSurvivor(partition.id, log: log, &context)
+            } else if let node = context.forwardingTarget(for: partition) {
+                context.outbox.send(.survive(partition.id, log: log), to: node)
+            }
+        }
+    }
+
+    func proposeSurvivor(_ partition: PartitionID, log: UInt64, _ context: inout NodeContext) {
+        // Raise the format first, so that an older binary never reads the entry.
+        context.features.hasSurvivors = true
+        context.groups[partition: partition]?.proposeSurvivor(log: log, &context.turn)
+    }
+
+    func retryTableChange(_ request: CatalogRequest, _ context: inout NodeContext) -> RouteAction {
+        guard request.retryUntil > context.turn.now else {
+            let text = "Too many changes of table \(request.table) at once; try again"
+            return .fail(ServiceError(.throttling, text))
+        }
+        return .reroute(.table(request.operation))
+    }
+
+    mutating func respondToChange(of request: CatalogRequest, after change: Catalog.Change, _ context: inout NodeContext) -> RouteAction {
+        switch change {
+        case .tableExists:
+            return .fail(.tableAlreadyExists(request.table))
+        case .noSuchTable, .none, .nodeReplaced, .ring, .repartitioned, .stale, .sealedTableRemoved:
+            return .fail(.tableNotFound(request.table))
+        case .deleted(var record, _):
+            record.status = .deleting
+            return .succeed(.tableChanged(self.description(of: record, context)))
+        case .created(let id): return self.respondToChange(of: request, tableID: id, &context)
+        case .changed(let change): return self.respondToChange(of: request, tableID: change.table, &context)
+        }
+    }
+
+    mutating func respondToChange(of request: CatalogRequest, tableID id: TableID, _ context: inout NodeContext) -> RouteAction {
+        guard let table = context.catalog.table(id) else { return request.response.map { .succeed($0) } ?? .wait }
+return self.respondToChange(of: request, changing: table, &context)
+}
+}

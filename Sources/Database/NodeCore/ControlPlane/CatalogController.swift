@@ -1,0 +1,130 @@
+import Catalog
+import DataModel
+import DynamoAPI
+import GlobalReplication
+import PartitionStore
+import Placement
+import Primitives
+import Raft
+import RaftGroups
+
+/// Executes table operations and drives tables toward their desired state.
+///
+/// It proposes commands only while this node leads the catalog. A new leader rebuilds this state from
+/// the catalog and from the reports that the partitions repeat.
+struct CatalogController {
+var reconciler: CatalogReconciler
+/// Drives splits and merges.
+private var repartitions: RepartitionReconciler
+var dissolves = DissolveController()
+var keys = KMSKeyMonitor()
+var eagerSync = EagerTableSync()
+/// Table changes whose response waits for their completion, in immediate mode.
+var tableWaits: [TableWait] = []
+
+init(_ settings: NodeSettings) {
+self.reconciler = CatalogReconciler(region: settings.region, former: settings.layout.former, delay: settings.controlPlaneDelay, streamsKeptFor: settings.shards.keptFor)
+self.reconciler.time = settings.time
+self.repartitions = RepartitionReconciler(conflictsKeptFor: settings.shards.keptFor)
+}
+
+mutating func applySettings(_ updated: NodeSettings) {
+self.reconciler.time = updated.time
+self.reconciler.delay = updated.controlPlaneDelay
+self.reconciler.streamsKeptFor = updated.shards.keptFor
+self.repartitions.conflictsKeptFor = updated.shards.keptFor
+}
+
+    /// The tables and indexes for which this node holds state outside the catalog.
+    func trackedTables(_ context: NodeContext) -> Set<TableID> {
+        self.reconciler.trackedTables.union(context.turn.inboundLag.entries.map(\.table))
+            .union(context.turn.indexLag.entries.map(\.id))
+            .union(context.requests.transactions.tables.map(\.id))
+    }
+
+    /// Removes the in-memory state of a deleted table or index.
+    mutating func removeTableState(_ id: TableID, _ context: inout NodeContext) {
+        self.reconciler.forget(id)
+        context.turn.inboundLag.remove(id)
+        context.turn.indexLag.remove(id)
+        context.requests.transactions.remove(id)
+    }
+
+    func execute(_ steps: [CatalogReconciler.Step], _ context: inout NodeContext) {
+        for step in steps {
+            switch step {
+            case .propose(let command): context.proposeToCatalog(command, .internalChange)
+            case .sendRecord(let region, let table):
+                let node = context.turn.peers.randomConnectedNode(in: region, &context.turn.random)
+                guard let node else { continue }
+                let record = table.shared.encoded
+                let notice = GlobalTableSyncRequest.state(from: context.settings.id, record: record)
+                context.outbox.send(.globalTable(notice), to: node)
+            }
+        }
+    }
+
+/// Proposes the next commands for splits, merges and tables, on the catalog's leader.
+mutating func reconcileTables(_ context: inout NodeContext) {
+let (now, wall) = (context.turn.now, context.turn.wall)
+        for command in self.repartitions.reconcile(context.catalog, now: now, wall: wall) {
+            context.proposeToCatalog(.lineage(command), .internalChange)
+        }
+        self.reconciler.unskewedTime = context.turn.clocks.unskewed
+        self.execute(self.reconciler.reconcile(context.catalog), &context)
+}
+
+/// Pauses the replication of replicas whose KMS key is unusable.
+mutating func checkKeys(_ context: inout NodeContext) {
+if !self.keys.isIdle {
+            self.keys.pauseKeylessReplicas(self.keyController(context), &self.reconciler, context.groups, &context.turn)
+        }
+}
+
+    mutating func handleReport(_ report: PartitionReport, of id: TableID, _ context: inout NodeContext) {
+        guard let table = context.catalog.table(id) else { return }
+        guard report.progress == .survives else { return self.reconciler.recordReport(report, of: id) }
+        if let command = self.reconciler.soleSurvivorCommand(of: table, by: report) {
+            context.proposeToCatalog(command, .internalChange)
+        }
+    }
+
+    /// A partition is ready for the table or global index `id`.
+    mutating func handlePartitionReady(_ id: TableID, _ partition: PartitionID, _ context: inout NodeContext) {
+        let table = context.catalog.table(id)
+        guard table != nil || context.catalog.index(id) != nil else { return }
+        let isNew = self.reconciler.recordReady(partition, for: id)
+        if isNew, let table, table.status == .creating, context.leadsCatalog(now: context.turn.now) {
+            self.execute(self.reconciler.nextSteps(for: table, in: context.catalog), &context)
+        }
+    }
+
+    mutating func handleLineageReport(_ report: LineageReport, _ context: inout NodeContext) {
+        let (now, wall) = (context.turn.now, context.turn.wall)
+        guard context.catalogLeader == context.settings.id,
+            let command = self.repartitions.handleReport(report, context.catalog, now: now, wall: wall)
+        else { return }
+        context.proposeToCatalog(.lineage(command), .internalChange)
+    }
+
+    /// Proposes a split or merge; the catalog shows whether it has started.
+    func proposeRepartition(_ reshaping: RepartitionPlan, cause: Repartition.Cause, _ context: inout NodeContext) {
+        let command = CatalogCommand.lineage(.begin(reshaping, cause, at: context.turn.wall))
+        context.proposeToCatalog(command, .internalChange)
+    }
+
+    /// Whether the control plane, TTL, triggers or backups have timers that need every round.
+    mutating func needsRounds(_ context: inout NodeContext) -> Bool {
+        if context.identity == nil || !context.isReady || !self.keys.isIdle { return true }
+        if context.features.hasBackups || self.reconciler.hasTimers { return true }
+        if !context.catalog.sealedTables.isEmpty || !context.catalog.unsettled.isEmpty { return true }
+        for position in context.catalog.tables.indices
+        where context.catalog.tables[position].options.timeToLive != nil
+            || context.catalog.tables[position].hasStreamReaders
+            || context.catalog.tables[position].status != .active
+        {
+            return true
+        }
+        return false
+    }
+}

@@ -1,0 +1,75 @@
+import Catalog
+import DataModel
+import DynamoAPI
+import GlobalReplication
+import PartitionStore
+import Placement
+import Primitives
+import Raft
+import RaftGroups
+
+/// The periodic work of partitions: change feeds, index readers and TTL.
+enum ReplicaMaintenance {
+    /// Runs the timers of replication, shared logs, indexes, streams and archives.
+    static func tickFeeds(_ context: inout NodeContext) {
+        // Changes may still be held by a delay that has since been removed.
+        if !context.settings.replicationDelay.isNone || context.timers.isDue(every: 25) {
+            for case let group? in context.groups.partitions { group.releaseDelayedChanges(&context.turn) }
+        }
+        if context.timers.isDue(every: 25) { context.groups.tickRegions(&context.turn) }
+        if context.features.hasStrongTables, context.timers.isDue(every: 2) {
+            // A voter runs its timers when it is flushed.
+            for case let group? in context.groups.partitions where group.needsVoterFlush {
+                context.turn.schedule.markDirty(group)
+            }
+        }
+        guard context.timers.isDue(every: 5) else { return }
+        if context.timers.isDue(every: 25) {
+            self.reconcileIndexReaders(&context)
+            context.groups.enforceStreamRetention(bytesMax: context.settings.streamBytesMax, &context.turn)
+        }
+        for case let group? in context.groups.partitions { group.tickIndexes(&context.turn) }
+        if context.features.hasBackups { ArchiveController.tick(context.groups, &context.turn) }
+    }
+
+    /// The maximum number of partitions that one call of `sweepExpired` advances.
+    private static let expirySlotsMax = 32
+
+    /// Advances the TTL sweeps of the partitions that this node leads.
+    static func sweepExpired(_ context: inout NodeContext) {
+        // Without a catalog leader, this node cannot know that TTL is still enabled.
+        guard context.timers.isDue(every: 5), context.isReady else { return }
+        var left = Self.expirySlotsMax
+        // Iterate by index to avoid copying thousands of tables without TTL.
+        for position in context.catalog.tables.indices
+        where left > 0 && context.catalog.tables[position].options.timeToLive?.status == .enabled {
+            let table = context.catalog.tables[position]
+            guard let attribute = table.options.timeToLive?.attribute,
+                table.serves(in: context.settings.region)
+            else { continue }
+            for partition in context.catalog.partitions(of: table.id) where left > 0 {
+                let group = context.groups[partition: partition.id]
+                // A sweep must not race with a test that writes an expired item and reads it back.
+                let isImmediate = context.settings.isImmediate
+                if isImmediate { group?.deferFirstExpiry(&context.turn) }
+                let hasSwept = group?.sweepExpired(
+                    by: attribute,
+                    keepsRecentWrites: isImmediate,
+                    &context.turn
+                )
+                if hasSwept == true { left -= 1 }
+            }
+            context.admission.usage.recordExpired(context.turn.takeExpiredCount(), of: table.id)
+        }
+    }
+
+    /// Makes local leaders feed exactly the indexes that the catalog lists.
+    private static func reconcileIndexReaders(_ context: inout NodeContext) {
+        for position in context.catalog.tables.indices
+        where !context.catalog.tables[position].options.globals.isEmpty {
+            for partition in context.catalog.raftGroups(of: context.catalog.tables[position].id) {
+                context.groups[partition: partition.id]?.reconcileIndexReaders(&context.turn)
+            }
+        }
+    }
+}

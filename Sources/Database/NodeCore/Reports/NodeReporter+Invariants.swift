@@ -1,0 +1,52 @@
+import Catalog
+import GlobalReplication
+import Primitives
+import RaftGroups
+
+/// Invariant checks that only simulations call.
+extension NodeReporter {
+    /// Returns the node's violated invariants; call it between turns.
+    ///
+    /// All in-memory state is checked. With `sampleDigests`, the group that `sample` selects is
+    /// also recounted from its stored records and compared with its durable Raft state.
+    public func checkInvariants(sampleDigests: Bool = false, sample: UInt64 = 0) -> [String] {
+        var broken = InvariantViolations()
+        self.checkTables(&broken)
+        for case let group? in self.context.groups.slots { ReplicaInvariants.check(group, &broken, self.context) }
+        broken.add(self.context.catalog.checkInvariants(), of: "catalog")
+        if sampleDigests, !self.context.groups.slots.isEmpty {
+            let slot = Int(sample % UInt64(self.context.groups.slots.count))
+            ReplicaInvariants.checkStoredState(self.context.groups.slots[slot], &broken, self.context)
+        }
+        return broken.list
+    }
+
+    /// Returns the violated invariants of all stored state, which takes a full scan.
+    public func checkStored() -> [String] {
+        var broken = InvariantViolations()
+        for group in self.context.groups.slots { ReplicaInvariants.checkStoredState(group, &broken, self.context) }
+        return broken.list
+    }
+
+    private func checkTables(_ broken: inout InvariantViolations) {
+        broken.add(self.context.turn.clocks.hybrid.checkInvariants(), of: "clock")
+        broken.add(self.context.requests.checkInvariants(), of: "requests")
+        broken.add(self.snapshots.outgoingSnapshots.checkInvariants(), of: "snapshots")
+        broken.add(self.context.groups.checkInvariants(), of: "groups")
+        broken.add(self.context.groups.checkWindows(bytesMax: self.context.settings.shippedBytesMax), of: "regions")
+        broken.add(self.context.turn.schedule.checkInvariants(self.context.groups), of: "schedule")
+        let waiters = self.context.groups.slots.reduce(0) { $0 + ($1?.waiterCount ?? 0) }
+        broken.expect(
+            self.context.requests.pending.count == waiters,
+            "\(waiters) wait for \(self.context.requests.pending.count) answers"
+        )
+        // After a catalog snapshot, the cleanup happens in the next step.
+        let isFollowed = self.tables.trackedTables(self.context).isSubset(of: self.context.catalog.tableAndIndexIDs) || self.replicas.catalogWasReplaced
+        broken.expect(isFollowed, "something is remembered of tables that are gone")
+        broken.expect(self.replicas.earlyMessages.count <= NodeLimits.earlyMessagesMax, "\(self.replicas.earlyMessages.count) early votes")
+        broken.expect(
+            self.snapshots.outgoingSnapshots.count <= NodeLimits.snapshotStreamsMax,
+            "\(self.snapshots.outgoingSnapshots.count) snapshots are on their way"
+        )
+    }
+}

@@ -1,0 +1,35 @@
+import Catalog
+public import DataModel
+import Placement
+public import Primitives
+import RaftGroups
+
+/// A partition that has a replica here, and the table whose items it holds.
+public struct HostedPartition: Sendable {
+    public var partition: PartitionID
+    public var table: String
+    public var schema: KeySchema
+}
+
+/// Schema lookups with which a host formats keys for display.
+extension NodeReporter {
+    /// Returns the key schema of a partition's table, even if the table is sealed.
+    public func keySchema(of partition: PartitionID) -> KeySchema? {
+        self.context.catalog.table(streamedBy: partition)?.schema
+    }
+
+    /// Returns the name of a partition's table, or nil for a deleted table or an index.
+    public func tableName(of partition: PartitionID) -> String? {
+        self.context.catalog.map.table(of: partition).flatMap { self.context.catalog.table($0)?.name }
+    }
+
+    /// The partitions with a replica here.
+    public var hostedPartitions: [HostedPartition] {
+        self.context.catalog.tables.flatMap { table in
+            self.context.catalog.partitions(of: table.id).compactMap { partition in
+                guard self.context.groups[partition: partition.id] != nil else { return nil }
+                return .init(partition: partition.id, table: table.name, schema: table.schema)
+            }
+        }
+    }
+}

@@ -1,0 +1,66 @@
+import Catalog
+import DataModel
+import DynamoAPI
+import GlobalConsensus
+import GlobalReplication
+import PartitionStore
+import Placement
+public import Primitives
+public import Raft
+public import RaftGroups
+
+/// A read-only view of the replicas on a node.
+public struct ReplicaInspector {
+let groups: GroupTable
+
+    /// Describes a local leader's progress for each of its indexes.
+    public func indexProgressDescriptions(slot: Int) -> [String] {
+        self.groups.partitions[slot]?.indexProgress.map(\.text) ?? []
+    }
+
+    /// Returns the last stored index and the commit index of each local shared log.
+    public func sharedLogs(now: Instant) -> [(keys: KeyRange, last: UInt64, commit: UInt64)] {
+        self.groups.partitions.compactMap { group in
+            guard let log = group?.partition.sharedLog, log.stage != .closed,
+                let keys = group?.partition.range
+            else { return nil }
+            return (keys, log.last.index, group?.voterStatus(now: now)?.commit ?? 0)
+        }
+    }
+
+    public func unreplicatedChange(in partition: PartitionID, at index: UInt64) -> UnreplicatedChange? {
+        self.groups[partition: partition]?.unreplicatedChange(at: LogIndex(index))
+    }
+
+    /// Returns a partition's local stream records, or nil if it has no stream.
+    public func streamedChanges(_ partition: PartitionID) throws(StreamReadError) -> StreamedChanges? {
+        guard let group = self.groups[partition: partition], let first = group.shards.first,
+            let records = try group.streamedRecords()
+        else { return nil }
+        return StreamedChanges(
+            records: records.map { record in
+                var numbered = record
+                numbered.position = StreamPosition(number: first.sequence(of: record.position))
+                return numbered
+            },
+            isComplete: first.isFirst,
+            isSealed: group.isSealed || group.partition.transfer?.isEmptied == true
+        )
+    }
+
+    public func groupView(at slot: Int) -> GroupView? {
+        self.groups.slots[slot].map(GroupView.init)
+    }
+
+    /// The term of a log entry, or nil when the log does not show it.
+    public func term(at index: LogIndex, slot: Int) -> Term? {
+        self.groups.slots[slot]?.term(at: index)
+    }
+
+    public func entries(from first: LogIndex, through last: LogIndex, slot: Int) -> [Entry]? {
+        self.groups.slots[slot]?.entries(from: first, through: last)
+    }
+
+    /// The members of a group, as its replica here knows them.
+    public func configuration(slot: Int) -> Configuration? { self.groups.slots[slot]?.members }
+}

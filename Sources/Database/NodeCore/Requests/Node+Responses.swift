@@ -1,0 +1,69 @@
+import Catalog
+import DynamoAPI
+import PartiQL
+import PartitionStore
+import Placement
+import Primitives
+import Raft
+import RaftGroups
+
+/// Delivers responses to clients, peers and running statements.
+extension Node {
+    /// Sends the outcome of work that `group` has applied, or holds it until the indexes catch up.
+    @inline(__always)
+    mutating func acknowledge(_ pending: consuming PendingResponse, of group: GroupReplica) {
+        if self.context.settings.isImmediate, self.indexBarrier.holdUntilIndexed(copy pending, group, &self.context) { return }
+        self.sendResponse(pending)
+    }
+
+    @inline(__always)
+    mutating func sendResponse(_ pending: consuming PendingResponse) {
+        switch consume pending {
+        case .success(let origin, let response, let note):
+            self.respond(to: origin, with: .success(response, note))
+        case .rejection(let origin, let error): self.fail(origin, error)
+        case .work(let origin, let result): self.sendWorkResult(origin, result)
+        case .replication(let batch, let reply):
+            self.context.outbox.send(.replicated(reply), to: batch.sourceNode)
+        case .catalog:
+            preconditionFailure("catalog commands are answered where they are applied")
+        }
+    }
+
+    /// Reports that the node cannot confirm an outcome.
+    ///
+    /// A read is retried at the next leader.
+    mutating func reportUnknownOutcome(_ pending: PendingResponse, wasRead: Bool) {
+        switch pending {
+        case .success(let origin, _, _), .rejection(let origin, _): self.fail(origin, .internalServer)
+        case .catalog(let waiter): self.reject(waiter)
+        case .work(let origin, _):
+            self.sendWorkResult(origin, wasRead ? .notLeader(hint: nil) : .unknown)
+        // Retry with the next leader, which may lack the batch. Applying it is idempotent.
+        case .replication(let batch, _): self.replicator.holdBatch(batch, &self.context)
+        }
+    }
+
+    mutating func fail(_ origin: Origin, _ error: ServiceError) {
+        self.respond(to: origin, with: .failure(error))
+    }
+
+    /// Delivers an operation's outcome to its local or remote origin.
+    mutating func respond(to origin: Origin, with response: OperationOutcome) {
+        if self.staleReads.isActive, let lookup = self.staleReads.holdForHistory(origin, response, &self.context) { return self.resumeLookup(lookup) }
+        switch origin {
+        case .client, .peer: self.context.outbox.respond(to: origin, with: response)
+        case .statement(let id, let part):
+            self.context.requests.statements.handleResponse(response, of: part, to: id)
+            self.advanceStatement(id)
+        case .peerStatement(let node, let call):
+            self.context.outbox.send(.operationResponse(call: call, ForwardedResponse(response)), to: node)
+        }
+    }
+
+/// Continues a stale read's lookup, and sends its response once the lookup has ended.
+mutating func resumeLookup(_ id: UInt64) {
+guard let (origin, outcome) = self.staleReads.advanceLookup(id, &self.context) else { return }
+self.respond(to: origin, with: outcome)
+}
+}

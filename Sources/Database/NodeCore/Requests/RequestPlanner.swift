@@ -1,0 +1,136 @@
+import Catalog
+import DataModel
+import DynamoAPI
+import Expressions
+import PartiQL
+import PartitionStore
+import Placement
+import Primitives
+import Raft
+import RaftGroups
+
+/// Validates operations that span partitions and builds their coordinators.
+enum RequestPlanner {
+    static func planScan(
+        _ request: ScanRequest,
+        _ origin: Origin,
+        _ retryUntil: Instant, _ context: NodeContext
+    ) throws(ServiceError) -> RouteAction {
+        let plan = try ScanPlan(request)
+        guard let table = context.catalog.servingTable(named: request.table),
+            !context.needsCatalogCheck(forIndex: request.index, of: table)
+        else { return .confirmMissing(.requestedResourceNotFound) }
+        try table.schema.checkPaths(of: plan.projection, plan.filter)
+        if let index = request.index {
+            try table.rejectVectorIndex(index, isQuery: false, isConsistent: request.consistentRead)
+        }
+        let view = try ReadTarget(request.index, of: table)
+        let fetches = try view.needsItemFetch(
+            request.select,
+            plan.projection,
+            isConsistent: request.consistentRead
+        )
+        let tokens = request.segment?.tokens ?? (first: 0, last: .max)
+        let after = try request.exclusiveStartKey.map { (start) throws(ServiceError) in
+            try view.startKey(start).bytes
+        }
+        if let after, !(tokens.first...tokens.last).contains(view.token(after)) {
+            throw .wrongSegment(request.segment)
+        }
+        let scan = ScanCoordinator(
+            origin: origin,
+            plan: .init(
+                table: request.table,
+                filter: plan.filter,
+                projection: plan.projection,
+                countsOnly: request.select == .count,
+                limit: request.limit,
+                isConsistent: request.consistentRead,
+                capacity: request.returnConsumedCapacity,
+                fetchesItems: fetches
+            ),
+            view: view,
+            keys: KeyRange(first: tokens.first, last: tokens.last),
+            after: after,
+            deadline: retryUntil
+        )
+        return .coordinate(.scan(scan))
+    }
+
+    static func planSearch(
+        _ request: SearchVectorsRequest,
+        _ origin: Origin,
+        _ retryUntil: Instant, _ context: NodeContext
+    ) throws(ServiceError) -> RouteAction {
+        let expressions = try request.expressions()
+        guard let table = context.catalog.servingTable(named: request.table),
+            !context.needsCatalogCheck(forIndex: request.index, of: table)
+        else { return .confirmMissing(.requestedResourceNotFound) }
+        try table.schema.checkPaths(of: expressions.1)
+        let search = try SearchCoordinator(
+            request,
+            expressions,
+            of: table,
+            origin: origin,
+            deadline: retryUntil
+        )
+        return .coordinate(.search(search))
+    }
+
+    /// Starts a PartiQL request; a SELECT of a single item is routed as a GetItem.
+    static func planStatement(
+        _ statement: StatementOperation,
+        _ origin: Origin,
+        _ retryUntil: Instant, _ context: inout NodeContext
+    ) throws(ServiceError) -> RouteAction {
+        if case .point(let point) = statement,
+            let position = context.catalog.position(named: point.read.table),
+            let get = point.getItemRequest(for: context.catalog.tables[position].schema)
+        {
+            return .reroute(.getItem(get))
+        }
+        let find = { [catalog = context.catalog] (name: String) in catalog.servingTable(named: name) }
+        if !context.isCatalogCurrent, statement.tables.contains(where: { find($0) == nil }) {
+            return .confirmMissing(.requestedResourceNotFound)
+        }
+        if case .one(let request) = statement, case .select(let selection) = request.statement,
+            let table = find(selection.source.table), context.needsCatalogCheck(forIndex: selection.source.index, of: table)
+        {
+            return .confirmMissing(.requestedResourceNotFound)
+        }
+        var run = try StatementExecution(statement, origin, deadline: retryUntil, find)
+        if let bug = context.settings.bug { run.inject(bug) }
+        return .runStatement(context.requests.statements.begin(run))
+    }
+}
+
+extension RangeRead {
+    /// A page of a scan of a table, of a global index, or of a local one.
+    init(_ range: ScanRange) {
+        self.init(keys: range.keys)
+        self.reverse = range.isBackward
+        if range.local > 0 {
+            self.bounds = KeyBounds(
+                from: [range.local] + self.bounds.from,
+                to: [range.local] + self.bounds.to
+            )
+            self.space = .index
+        }
+        self.fetchesItems = range.fetchesItems
+        self.after = range.after.map { ItemKey(trusted: $0) }
+        self.itemsMax = range.itemsMax
+        self.bytesMax = range.bytesMax
+    }
+}
+
+extension ServiceError {
+    /// A scan's start key lies in another part of the table than its segment.
+    fileprivate static func wrongSegment(_ segment: ScanSegment?) -> ServiceError {
+        guard let segment else { return .startKeyOutsideQuery }
+        return .validation(
+            "The provided starting key is invalid: Invalid ExclusiveStartKey. Please use "
+                + "ExclusiveStartKey with correct Segment. TotalSegments: \(segment.total) "
+                + "Segment: \(segment.index)"
+        )
+    }
+}
