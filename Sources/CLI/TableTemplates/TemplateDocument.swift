@@ -44,10 +44,9 @@ private struct JSONTreeBuilder {
     private let bytes: UnsafeBufferPointer<UInt8>
     private var reader: JSONReader
     private var values = 0
-    /// The offset up to which `line` and `column` are counted.
+    /// The offset up to which `counter` has advanced.
     private var counted = 0
-    private var line = 1
-    private var column = 1
+    private var counter = LineCounter()
 
     init(_ bytes: UnsafeBufferPointer<UInt8>) {
         self.bytes = bytes
@@ -66,24 +65,21 @@ private struct JSONTreeBuilder {
         return roots.count == 1 ? roots[0] : roots[0].with(roots)
     }
 
-    /// Advances `line` and `column` to the next token.
+    /// Advances `counter` to the next token.
     private mutating func locate() {
         while self.counted < self.bytes.count {
             let byte = self.bytes[self.counted]
             if self.counted >= self.reader.offset, byte > 0x20, byte != UInt8(ascii: ",") { break }
             self.counted += 1
-            if byte == 0x0A {
-                (self.line, self.column) = (self.line + 1, 1)
-            } else if !UTF8.isContinuation(byte) {
-                self.column += 1
-            }
+            self.counter.advance(over: byte)
         }
     }
 
     private mutating func node() throws(JSONError) -> YAMLNode {
         self.values += 1
         self.locate()
-        var node = YAMLNode(line: self.line, column: self.column, content: .scalar("null"))
+        let (line, column) = (self.counter.line, self.counter.column)
+        var node = YAMLNode(line: line, column: column, content: .scalar("null"))
         switch try self.reader.kind() {
         case .array:
             var elements: [YAMLNode] = []
@@ -106,7 +102,7 @@ private struct JSONTreeBuilder {
         try self.reader.beginObject()
         while !self.isFull {
             self.locate()
-            let (line, column) = (self.line, self.column)
+            let (line, column) = (self.counter.line, self.counter.column)
             guard let name = try self.reader.nextName() else { break }
             let key = self.reader.string(of: name)
             entries.append(YAMLEntry(key: key, line: line, column: column, value: try self.node()))

@@ -1,4 +1,5 @@
 import CZlib
+import HTTP
 
 /// Why bytes cannot be decompressed.
 public enum CompressionError: Error, Equatable, Sendable {
@@ -11,8 +12,8 @@ public enum CompressionError: Error, Equatable, Sendable {
 
 /// Decompresses whole bodies.
 public enum Inflater {
-    /// The most that a request's body may hold.
-    public static let requestBytesMax = 64 << 20
+    /// The limit on a decompressed request body, which equals that on an uncompressed one.
+    public static let requestBytesMax = HTTPLimits().bodyBytesMax
     /// The member limit; each member allocates memory, so a million empty ones take seconds.
     public static let membersMax = 4_096
 

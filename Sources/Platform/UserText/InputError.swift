@@ -12,10 +12,9 @@ public struct TextPosition: Equatable, Sendable {
 
     /// Locates a byte of UTF-8 text whose first line has the number `firstLine`.
     public init(offset: Int, in text: [UInt8], firstLine: Int = 1) {
-        let before = text.prefix(offset)
-        let lineStart = before.lastIndex(of: 0x0A).map { $0 + 1 } ?? 0
-        self.line = firstLine + before.count { $0 == 0x0A }
-        self.column = 1 + before[lineStart...].count { !UTF8.isContinuation($0) }
+        var counter = LineCounter(firstLine: firstLine)
+        for byte in text.prefix(offset) { counter.advance(over: byte) }
+        self = counter.position
     }
 }
 

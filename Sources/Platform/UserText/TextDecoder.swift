@@ -8,6 +8,8 @@ struct TextDecoder {
     }
 
     let encoding: TextEncoding
+    /// Whether a byte that a code page does not define becomes the scalar of the same value.
+    var keepsUndefinedBytes = false
     /// The bytes of a character that the next piece completes.
     private var pending: [UInt8] = []
 
@@ -19,9 +21,13 @@ struct TextDecoder {
         case .detected, .utf8: output = output.isEmpty ? piece : output + piece
         case .codePage(let name, let upperHalf):
             for byte in piece {
-                let scalar = byte < 0x80 ? Unicode.Scalar(byte) : upperHalf[Int(byte - 0x80)]
-                guard scalar != "\u{FFFD}" else {
-                    throw Malformed(message: "\(name) has no byte 0x\(Escape.hexadecimal(byte))")
+                var scalar = byte < 0x80 ? Unicode.Scalar(byte) : upperHalf[Int(byte - 0x80)]
+                if scalar == "\u{FFFD}" {
+                    guard self.keepsUndefinedBytes else {
+                        let hex = Escape.hexadecimal(byte)
+                        throw Malformed(message: "\(name) has no byte 0x\(hex)")
+                    }
+                    scalar = Unicode.Scalar(byte)
                 }
                 UTF8.encode(scalar) { output.append($0) }
             }
@@ -55,5 +61,21 @@ struct TextDecoder {
     /// Checks that the text does not end inside a character.
     func finish() throws(Malformed) {
         guard self.pending.isEmpty else { throw Malformed(message: "ends inside a character") }
+    }
+}
+
+extension TextEncoding {
+    /// Converts a whole text to UTF-8, or returns nil if it is malformed.
+    ///
+    /// With `keepsUndefinedBytes`, a gap in a code page becomes the scalar of the same value.
+    public func convertToUTF8(_ bytes: [UInt8], keepsUndefinedBytes: Bool) -> [UInt8]? {
+        var decoder = TextDecoder(self)
+        decoder.keepsUndefinedBytes = keepsUndefinedBytes
+        var text: [UInt8] = []
+        do {
+            try decoder.decode(bytes, into: &text)
+            try decoder.finish()
+        } catch { return nil }
+        return text
     }
 }

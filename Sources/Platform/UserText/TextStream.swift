@@ -14,7 +14,7 @@ public final class TextStream {
     private var hasCRLineEndings: Bool?
     private var wasLastCR = false
     /// The position of the next character, which only a conversion tracks.
-    private var position = TextPosition(line: 1, column: 1)
+    private var counter = LineCounter()
 
     /// Opens a file or a pipe; `name` is used in errors.
     ///
@@ -51,7 +51,7 @@ public final class TextStream {
             if self.decoder.encoding != .utf8 { self.advance(over: text) }
             if let failure {
                 let hint = "The file is damaged, or has another encoding."
-                throw InputError(self.name, at: self.position, failure, hint: hint)
+                throw InputError(self.name, at: self.counter.position, failure, hint: hint)
             }
             if piece == nil || !text.isEmpty { return piece == nil ? nil : text }
         }
@@ -73,10 +73,9 @@ public final class TextStream {
     }
 
     private func advance(over text: [UInt8]) {
-        var end = TextPosition(offset: text.count, in: text, firstLine: self.position.line)
-        if end.line == self.position.line {
-            end.column = (end.column ?? 1) + (self.position.column ?? 1) - 1
-        }
-        self.position = end
+        // A local copy avoids an exclusivity check for each byte.
+        var counter = self.counter
+        for byte in text { counter.advance(over: byte) }
+        self.counter = counter
     }
 }

@@ -1,6 +1,7 @@
 import ControlAPI
 import DynamoAPI
 import HTTP
+import History
 import JSON
 import RequestFaults
 
@@ -167,10 +168,12 @@ final class FaultedRequest {
         if !claim.rule.isEndpointFault { self.client.appliedEffect = claim.rule.effect }
         let definition = claim.owner.definition
         self.client.fault = FaultLabel(id: definition.id, effect: definition.effect)
-        let fields = [
-            definition.id, definition.effect, hit.region, hit.operation, hit.table, hit.key,
-        ]
-        let text = fields.compactMap { $0 }.joined(separator: " ") + ": " + outcome
+        let text = FaultNote.hitText(
+            faultID: definition.id,
+            effect: definition.effect,
+            request: [hit.region, hit.operation, hit.table, hit.key].compactMap { $0 },
+            outcome: outcome
+        )
         _ = self.gateway.recorder?.annotate(kind: "fault", text: text, at: nil)
     }
 

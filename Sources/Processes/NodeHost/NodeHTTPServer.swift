@@ -323,13 +323,12 @@ public final class NodeHTTPServer {
         _ bytes: [UInt8]
     ) throws(ServiceError) -> (bytes: [UInt8], target: Range<Int>, body: Range<Int>) {
         var joined = Array(bytes[request.operation])
-        let (start, limit) = (joined.count, HTTPLimits().bodyBytesMax)
+        let (start, limit) = (joined.count, Inflater.requestBytesMax)
         do throws(CompressionError) {
             joined += try Inflater.decodeRequestBody(
                 bytes[request.body],
                 coding: bytes[request.contentEncoding]
             )
-            guard joined.count - start <= limit else { throw .tooLarge }
         } catch {
             let cause =
                 switch error {

@@ -89,12 +89,13 @@ public struct RunLog: Sendable {
             self.attempts[index].end = departure.time
             self.abandoned.insert(index)
         case .fault(let logEvent):
-            let (name, text) = Self.parseFaultTitle(logEvent, names)
-            // A request fault's hit, `f1 throttle REGION PutItem: …`, starts no outage of its own.
-            guard self.isSimulated || name == text || !name.contains(" ") else { break }
-            self.outages.append(Outage(name: name, text: text, from: logEvent.time ?? self.end))
+            let note = FaultNote(parsing: names.display(logEvent.text))
+            // A request fault's hit starts no outage of its own.
+            guard self.isSimulated || !note.isHit else { break }
+            let start = logEvent.time ?? self.end
+            self.outages.append(Outage(name: note.name, text: note.detail, from: start))
         case .heal(let logEvent):
-            let (name, _) = Self.parseFaultTitle(logEvent, names)
+            let name = FaultNote(parsing: names.display(logEvent.text)).name
             let index = self.outages.lastIndex { $0.name == name && $0.until == nil }
             if let index { self.outages[index].until = logEvent.time ?? self.end }
         case .apply(let application): self.end = max(self.end, application.time ?? 0)
@@ -103,15 +104,6 @@ public struct RunLog: Sendable {
             self.deliveries.append(delivery)
         case .row, .table, .disassociate, .final, .settled, .note: break
         }
-    }
-
-    /// Splits a title such as `f1: partition us-east-1 ⇄ eu-west-1` into its name and text.
-    private static func parseFaultTitle(_ logEvent: HistoryNote, _ names: HistoryNames) -> (String, String) {
-        let text = names.display(logEvent.text)
-        guard let colon = text.firstIndex(of: ":") else { return (text, text) }
-        return (
-            String(text[..<colon]), String(text[text.index(after: colon)...].drop { $0 == " " })
-        )
     }
 
     /// The operations of a batch, or of a transaction, are one request.

@@ -131,7 +131,7 @@ struct BackupCommand {
                 in: region,
                 timeout: 3_000
             )
-            if case .failure(let denial) = response, denial.name.isEmpty { silent.insert(region) }
+            if case .failure(let denial) = response, !denial.hasResponse { silent.insert(region) }
         }
     }
 

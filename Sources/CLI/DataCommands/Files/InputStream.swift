@@ -12,10 +12,11 @@ final class InputStream {
     private var file: TextStream?
     private var piece: [UInt8] = []
     private var offset = 0
+    private var counter = LineCounter()
     /// The line of the next byte, from 1; ``next()`` does not count lines.
-    private(set) var line = 1
+    var line: Int { self.counter.line }
     /// The column of the next byte, from 1.
-    private(set) var column = 1
+    var column: Int { self.counter.column }
 
     init(_ input: ImportInput) {
         self.name = input.name
@@ -53,11 +54,7 @@ final class InputStream {
     func nextByte() throws(ClusterError) -> UInt8? {
         guard let byte = try self.peek() else { return nil }
         self.offset += 1
-        if byte == 0x0A {
-            (self.line, self.column) = (self.line + 1, 1)
-        } else if !UTF8.isContinuation(byte) {
-            self.column += 1
-        }
+        self.counter.advance(over: byte)
         return byte
     }
 

@@ -12,13 +12,6 @@ import UserText
 ///
 /// It calls regions like any client, and the supervisor for anything outside DynamoDB's API.
 struct DataCommandContext {
-    /// A region's error response, or the lack of a response.
-    struct RequestError: Error {
-        /// The exception's name; empty if there was no response.
-        var name = ""
-        var message: String
-    }
-
     /// A table as one region describes it.
     struct Table {
         var region: String
@@ -68,20 +61,18 @@ struct DataCommandContext {
         _ body: JSONValue,
         in region: String,
         timeout milliseconds: Int = 60_000
-    ) -> Result<JSONValue, RequestError> {
+    ) -> Result<JSONValue, DynamoDBError> {
         let port = self.cluster.regions.first { $0.name == region }?.port ?? 0
         let request = HTTPRequestBuilder.dynamoDB(operation, host: "127.0.0.1:\(port)")
             .bytes(body: body.serialized())
         guard let response = try? BlockingConnection(port: port).exchange(request, timeoutMilliseconds: milliseconds)
         else {
-            return .failure(RequestError(message: "\(region) did not respond to \(operation)"))
+            return .failure(.noResponse)
         }
-        guard response.status != 200 else { return .success(response.json) }
-        let name = response.json.errorName ?? "\(response.status)"
-        let message = response.json.errorMessage ?? ""
-        return .failure(
-            RequestError(name: name, message: "\(region) rejected \(operation): \(message)")
-        )
+        if let error = DynamoDBError(status: response.status, json: response.json) {
+            return .failure(error)
+        }
+        return .success(response.json)
     }
 
     /// Sends a request and throws on failure; `hints` maps exception names to advice.
@@ -96,8 +87,8 @@ struct DataCommandContext {
                 "The request may still complete; see \(self.commandLine("backups")), "
                 + "\(self.commandLine("status"))."
             return ClusterError(
-                failure.message,
-                hint: hints[failure.name] ?? (failure.name.isEmpty ? silent : "")
+                failure.summary(of: operation, in: region),
+                hint: hints[failure.name] ?? (failure.hasResponse ? "" : silent)
             )
         }.get()
     }
@@ -115,7 +106,7 @@ struct DataCommandContext {
         case .failure(let failure):
             let isOfRequest = failure.name == "ValidationException"
             throw ClusterError(
-                failure.message,
+                failure.summary(of: "DescribeTable", in: region),
                 hint: isOfRequest ? "" : "See why: \(self.commandLine("status"))"
             )
         }
@@ -139,12 +130,13 @@ struct DataCommandContext {
         if let firstError { throw firstError }
         var names: [String] = []
         for region in regions {
-            var request: JSONValue = [:]
-            repeat {
-                let page = try? self.send("ListTables", request, in: region).get()
-                names += page?.texts("TableNames") ?? []
-                request["ExclusiveStartTableName"] = page?["LastEvaluatedTableName"]
-            } while request != [:]
+            var pages = ListTablesPaginator()
+            while let request = pages.nextRequest,
+                case .success(let page) = self.send("ListTables", request, in: region)
+            {
+                pages.add(page)
+            }
+            names += pages.names
         }
         let near = Suggestion.nearest(to: name, among: names).map { "Did you mean \"\($0)\"? " }
         throw ClusterError(

@@ -94,13 +94,11 @@ import TemporaryClusters
         guard !self.file.template.tableTags.isEmpty else { return }
         let client = TableClient(self.cluster.state, on: self.loop)
         var tables: [(name: String, arn: JSONValue, tags: [JSONValue])] = []
-        var (names, request): ([String], JSONValue) = ([], [:])
-        repeat {
-            let page = try await client.call("ListTables", request, in: self.region)
-            names += page.texts("TableNames")
-            request["ExclusiveStartTableName"] = page["LastEvaluatedTableName"]
-        } while request != [:]
-        for name in names {
+        var pages = ListTablesPaginator()
+        while let request = pages.nextRequest {
+            pages.add(try await client.call("ListTables", request, in: self.region))
+        }
+        for name in pages.names {
             let table = try await client.describe(name, in: self.region)
             guard table?.list("Replicas").isEmpty == false, let arn = table?["TableArn"] else {
                 continue

@@ -191,16 +191,12 @@ import JSON
     private func names() async throws(ClusterError) -> [Name] {
         var names: [Name] = []
         for region in self.state.regions.map(\.name) {
-            var request: JSONValue = [:]
-            repeat {
-                let page = try await self.call(
-                    "ListTables",
-                    Name(region: region, table: ""),
-                    request
-                )
-                names += page.texts("TableNames").map { Name(region: region, table: $0) }
-                request["ExclusiveStartTableName"] = page["LastEvaluatedTableName"]
-            } while request != [:]
+            var pages = ListTablesPaginator()
+            let scope = Name(region: region, table: "")
+            while let request = pages.nextRequest {
+                pages.add(try await self.call("ListTables", scope, request))
+            }
+            names += pages.names.map { Name(region: region, table: $0) }
         }
         return names
     }

@@ -182,33 +182,25 @@ struct ProxyResponse: Sendable {
     }
 }
 
-/// Reused connections to the ports of a cluster.
+/// Adapts a `KeepAlivePool` to the proxy's timeout and response type.
 @MainLoop final class ConnectionPool {
     /// Longer than the 20 s for which immediate mode holds the response to a table change.
     private static let timeout: UInt64 = 30_000_000_000
 
-    private let loop: EventLoop
-    private var idle: [UInt16: [KeepAliveConnection]] = [:]
+    private let pool: KeepAlivePool
 
-    init(_ loop: EventLoop) { self.loop = loop }
+    init(_ loop: EventLoop) { self.pool = KeepAlivePool(loop) }
 
     /// Returns nil if there is no response.
     func send(_ bytes: [UInt8], to port: UInt16, keepsAlive: Bool = true) async -> ProxyResponse? {
-        let connection =
-            self.idle[port]?.popLast() ?? KeepAliveConnection(port: port, on: self.loop)
-        let response = await withCheckedContinuation { continuation in
-            connection.send(bytes, until: self.loop.now + Self.timeout) { received in
+        await withCheckedContinuation { continuation in
+            self.pool.send(bytes, port: port, timeout: Self.timeout) { received in
                 continuation.resume(
                     returning: received.map { ProxyResponse($0, keepsAlive: keepsAlive) }
                 )
             }
         }
-        if response != nil { self.idle[port, default: []].append(connection) }
-        return response
     }
 
-    func close() {
-        for connection in self.idle.values.joined() { connection.close() }
-        self.idle = [:]
-    }
+    func close() { self.pool.closeIdleConnections() }
 }

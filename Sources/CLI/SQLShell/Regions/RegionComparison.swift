@@ -12,7 +12,7 @@ struct RegionComparison {
         /// Whether there are pages beyond the first, which is the only one read.
         var hasMore = false
         /// The error, if the region returned no result.
-        var rejection: SQLRegionClient.Rejection?
+        var rejection: DynamoDBError?
     }
 
     /// One item's version in each region, in region order.
@@ -102,7 +102,7 @@ struct RegionComparison {
     }
 
     /// The error that all regions returned alike, as they do for an invalid statement.
-    var rejection: SQLRegionClient.Rejection? {
+    var rejection: DynamoDBError? {
         let first = self.results.first?.rejection
         guard let first, !first.name.isEmpty, !first.isUnknown else { return nil }
         return self.results.allSatisfy { $0.rejection == first } ? first : nil

@@ -29,22 +29,13 @@ struct SQLRegionClient {
         var timestamp: String
     }
 
-    /// An error response, or the lack of a response.
-    struct Rejection: Error, Equatable {
-        /// The error's name, which is empty if the region did not respond.
-        var name = ""
-        var message: String
-        /// Whether the request may have been applied, or may still be.
-        var isUnknown = false
-    }
-
     var regions: [String] { self.cluster.regions.map(\.name) }
 
     func send(
         _ operation: String,
         _ body: JSONValue,
         in region: String
-    ) throws(ClusterError) -> Result<Response, Rejection> {
+    ) throws(ClusterError) -> Result<Response, DynamoDBError> {
         try self.send([Request(region: region, operation: operation, body: body)])[0]
     }
 
@@ -53,15 +44,15 @@ struct SQLRegionClient {
         _ operation: String,
         _ body: JSONValue,
         in region: String
-    ) -> Result<Response, Rejection> {
+    ) -> Result<Response, DynamoDBError> {
         do throws(ClusterError) {
             return try self.send(operation, body, in: region)
         } catch {
-            return .failure(Rejection(message: error.message))
+            return .failure(DynamoDBError(noResponse: error.message, isUnknown: false))
         }
     }
 
-    func send(_ requests: [Request]) throws(ClusterError) -> [Result<Response, Rejection>] {
+    func send(_ requests: [Request]) throws(ClusterError) -> [Result<Response, DynamoDBError>] {
         let calls = requests.map { query in
             HTTPClient.DynamoDBCall(
                 query.operation,
@@ -81,22 +72,17 @@ struct SQLRegionClient {
         return results.map(Self.result)
     }
 
-    private static func result(_ result: HTTPResult) -> Result<Response, Rejection> {
+    private static func result(_ result: HTTPResult) -> Result<Response, DynamoDBError> {
         switch result {
         case .failure(let failure):
             return .failure(
-                Rejection(message: failure.description, isUnknown: failure != .refused)
+                DynamoDBError(noResponse: failure.description, isUnknown: failure != .refused)
             )
         case .success(let response):
             let json = response.json ?? .null
-            guard response.status == 200 else {
-                return .failure(
-                    Rejection(
-                        name: json.errorName ?? "",
-                        message: json.errorMessage ?? "status \(response.status)",
-                        isUnknown: response.status >= 500
-                    )
-                )
+            let status = response.status
+            if let error = DynamoDBError(status: status, json: json, defaultMessage: "status \(status)") {
+                return .failure(error)
             }
             return .success(Response(json: json, elapsed: response.elapsed, timestamp: response.timestamp))
         }

@@ -79,7 +79,7 @@ enum Outcome {
     /// Shows the next rows of a SELECT, or that a write is done.
     private func show(_ start: ResultCursor) throws(ClusterError) -> Outcome {
         var cursor = start
-        var rejection: SQLRegionClient.Rejection?
+        var rejection: DynamoDBError?
         while rejection == nil, !cursor.isComplete, cursor.items.count < self.rowsMax ?? 1 {
             rejection = try self.fetchPage(&cursor)
             if self.rowsMax == nil, !cursor.isComplete {
@@ -102,7 +102,7 @@ enum Outcome {
     }
 
     /// Reads the next page.
-    private func fetchPage(_ cursor: inout ResultCursor) throws(ClusterError) -> SQLRegionClient.Rejection? {
+    private func fetchPage(_ cursor: inout ResultCursor) throws(ClusterError) -> DynamoDBError? {
         var body: JSONValue = ["Statement": .string(cursor.statement)]
         body["NextToken"] = cursor.token.map { .string($0) }
         switch try self.endpoints.send("ExecuteStatement", body, in: cursor.region) {
@@ -163,7 +163,7 @@ enum Outcome {
         return .rejected
     }
 
-    private func reject(_ rejection: SQLRegionClient.Rejection, _ cursor: ResultCursor) -> Outcome {
+    private func reject(_ rejection: DynamoDBError, _ cursor: ResultCursor) -> Outcome {
         let isLost = rejection.isUnknown && !Self.isRead(cursor.statement)
         let message = Interrupt.wasReceived ? "stopped" : rejection.message
         let hint =
@@ -175,7 +175,7 @@ enum Outcome {
         )
     }
 
-    private func hint(_ rejection: SQLRegionClient.Rejection, _ statement: String) -> String {
+    private func hint(_ rejection: DynamoDBError, _ statement: String) -> String {
         switch rejection.name {
         case "": return "\\regions shows which regions respond; \\region NAME switches region."
         case "ValidationException" where rejection.message.contains("all key attributes"):

@@ -1,3 +1,4 @@
+import CommandKit
 import JSON
 
 /// Caches the names, keys, indexes and attributes of tables.
@@ -19,19 +20,15 @@ struct TableSchemaCache {
     private static let timeout: UInt64 = 500
 
     /// - Returns: The error, if the names could not be fetched.
-    mutating func fetchNames(_ endpoints: SQLRegionClient, in region: String) -> SQLRegionClient.Rejection? {
-        var names: [String] = []
-        var last: String?
-        repeat {
-            let body: JSONValue = last.map { ["ExclusiveStartTableName": .string($0)] } ?? [:]
-            switch endpoints.sendCatchingErrors("ListTables", body, in: region) {
+    mutating func fetchNames(_ endpoints: SQLRegionClient, in region: String) -> DynamoDBError? {
+        var pages = ListTablesPaginator()
+        while let request = pages.nextRequest {
+            switch endpoints.sendCatchingErrors("ListTables", request, in: region) {
             case .failure(let rejection): return rejection
-            case .success(let response):
-                names += response.json.texts("TableNames")
-                last = response.json["LastEvaluatedTableName"]?.string
+            case .success(let response): pages.add(response.json)
             }
-        } while last != nil
-        self.names = names
+        }
+        self.names = pages.names
         return nil
     }
 

@@ -1,5 +1,6 @@
 public import DataModel
 public import JSON
+import Primitives
 
 /// Writes packed items as DynamoDB's JSON.
 extension JSONWriter {
@@ -15,6 +16,17 @@ extension JSONWriter {
     public mutating func member(_ name: StaticString, _ item: Item) {
         self.name(name)
         self.item(item)
+    }
+
+    /// Writes an item as DynamoDB does for Kinesis, with Base64 applied twice to binary values.
+    mutating func kinesisMember(_ name: StaticString, _ item: Item) {
+        self.name(name)
+        self.appendCommaIfNeeded()
+        item.bytes.withUnsafeBytes { bytes in
+            var walker = TrustedPackedReader(bytes)
+            walker.encodesBinariesTwice = true
+            self.entries(&walker)
+        }
     }
 
     /// `{"S": "text"}`.
@@ -56,7 +68,7 @@ extension JSONWriter {
             self.literal("\"}")
         case .binary:
             self.literal("{\"B\":\"")
-            self.base64(walker.block())
+            self.binary(walker.block(), twice: walker.encodesBinariesTwice)
             self.literal("\"}")
         case .list:
             self.literal("{\"L\":[")
@@ -79,8 +91,15 @@ extension JSONWriter {
             self.members(&walker) { writer, member in writer.decimal(member) }
         case .binarySet:
             self.literal("{\"BS\":[")
-            self.members(&walker) { writer, member in writer.base64(member) }
+            let twice = walker.encodesBinariesTwice
+            self.members(&walker) { writer, member in writer.binary(member, twice: twice) }
         }
+    }
+
+    @inline(never)
+    private mutating func binary(_ bytes: UnsafeRawBufferPointer, twice: Bool) {
+        guard twice else { return self.base64(bytes) }
+        self.verbatim(Base64.encoded(Base64.encoded(Array(bytes))))
     }
 
     private mutating func members(
@@ -118,6 +137,8 @@ private struct TrustedPackedReader {
 
     private let bytes: UnsafeRawBufferPointer
     private var offset = 0
+    /// Whether the writer applies Base64 twice to the binary values that it reads from here.
+    var encodesBinariesTwice = false
 
     init(_ bytes: UnsafeRawBufferPointer) { self.bytes = bytes }
 

@@ -29,7 +29,7 @@ public enum KinesisRecords {
         var records: [(data: [UInt8], key: String)] = []
         var total = 0
         for change in changes {
-            let data = self.withBinariesEncodedAgain(self.data(of: change, precision, source))
+            let data = self.data(of: change, precision, source)
             // Partition by item key, so that one item's changes go to the same shard.
             let key = ResourceID(of: change.key.bytes).text
             let size = data.count + key.utf8.count
@@ -88,40 +88,14 @@ public enum KinesisRecords {
             change.at.nanoseconds / (isFine ? 1_000 : 1_000_000)
         )
         writer.write(precision)
-        writer.member("Keys", change.key)
-        if let current = change.current { writer.member("NewImage", current) }
-        if let former = change.former { writer.member("OldImage", former) }
+        writer.kinesisMember("Keys", change.key)
+        if let current = change.current { writer.kinesisMember("NewImage", current) }
+        if let former = change.former { writer.kinesisMember("OldImage", former) }
         writer.member("SizeBytes", change.size)
         writer.endObject()
         writer.member("eventSource", "aws:dynamodb")
         writer.endObject()
         return writer.bytes
-    }
-
-    /// Applies Base64 to the text of every binary value in a record, as DynamoDB does for Kinesis.
-    ///
-    /// Only such values match: strings escape their quotes, and an attribute's name precedes `{`.
-    private static func withBinariesEncodedAgain(_ json: [UInt8]) -> [UInt8] {
-        let (quote, comma) = (UInt8(ascii: "\""), UInt8(ascii: ","))
-        var result: [UInt8] = []
-        var (copied, next) = (0, 0)
-        while let brace = json[next...].firstIndex(of: UInt8(ascii: "{")) {
-            next = brace + 1
-            guard json[brace + 2] == UInt8(ascii: "B"),
-                let start = [#"{"B":""#, #"{"BS":[""#].first(where: {
-                    json[brace...].starts(with: $0.utf8)
-                })
-            else { continue }
-            next = brace + start.utf8.count
-            while let end = json[next...].firstIndex(of: quote) {
-                result += json[copied..<next]
-                result += Base64.encoded(Array(json[next..<end]))
-                (copied, next) = (end, end)
-                guard json[end + 1] == comma else { break }
-                next = end + 3
-            }
-        }
-        return result + json[copied...]
     }
 
     /// Interprets the response; all changes from the first failed record on are sent again.

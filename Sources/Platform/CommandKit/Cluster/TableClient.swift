@@ -98,7 +98,7 @@ public import JSON
         guard case .success(let response) = await self.http.dynamoDB(operation, body, port: port)
         else {
             throw ClusterError(
-                "\(region) did not respond to \(operation)",
+                DynamoDBError.noResponse.summary(of: operation, in: region),
                 hint: "Check the cluster: atoll status"
             )
         }
@@ -110,8 +110,9 @@ public import JSON
         _ operation: String,
         _ region: String
     ) throws(ClusterError) -> JSONValue {
-        if response.status == 200 { return response.json ?? .null }
-        let message = response.json?.errorMessage ?? response.text
-        throw ClusterError("\(region) rejected \(operation): \(message)", hint: "")
+        let json = response.json
+        let error = DynamoDBError(status: response.status, json: json, defaultMessage: response.text)
+        if let error { throw ClusterError(error.summary(of: operation, in: region), hint: "") }
+        return json ?? .null
     }
 }

@@ -89,16 +89,13 @@ import Topology
     }
 
     private func tables(in region: String) async -> [String]? {
-        var (names, request): ([String], JSONValue) = ([], [:])
-        let client = self.processes.regionClient
-        while let page = await client.send("ListTables", request, in: region),
-            let more = page["TableNames"]?.array
-        {
-            names += more.compactMap(\.string)
-            guard let last = page["LastEvaluatedTableName"] else { return names }
-            request["ExclusiveStartTableName"] = last
+        var pages = ListTablesPaginator()
+        while let request = pages.nextRequest {
+            let page = await self.processes.regionClient.send("ListTables", request, in: region)
+            guard let page, page["TableNames"]?.array != nil else { return nil }
+            pages.add(page)
         }
-        return nil
+        return pages.names
     }
 
     /// Starts an archival's backup, or checks whether it has finished.

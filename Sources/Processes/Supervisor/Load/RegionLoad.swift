@@ -13,11 +13,12 @@ import Primitives
 
     private let port: UInt16
     private let loop: EventLoop
-    private var idle: [KeepAliveConnection] = []
+    private let pool: KeepAlivePool
     private(set) var inFlight = 0
     private(set) var counts = SupervisorAPI.LoadStatus.Region()
 
     init(_ region: String, port: UInt16, on loop: EventLoop) {
+        self.pool = KeepAlivePool(loop)
         (self.port, self.loop, self.counts.region) = (port, loop, region)
     }
 
@@ -26,11 +27,9 @@ import Primitives
         let (isRead, body) = request()
         let bytes = HTTPRequestBuilder.dynamoDB(isRead ? "GetItem" : "PutItem", host: "127.0.0.1")
             .bytes(body: body.serialized())
-        let connection = self.idle.popLast() ?? KeepAliveConnection(port: self.port, on: self.loop)
         self.inFlight += 1
-        connection.send(bytes, until: self.loop.now + Self.timeout) { response in
+        self.pool.send(bytes, port: self.port, timeout: Self.timeout) { response in
             self.inFlight -= 1
-            if response != nil { self.idle.append(connection) }
             if response?.status == 200 {
                 if isRead { self.counts.reads += 1 } else { self.counts.writes += 1 }
                 return
@@ -46,6 +45,6 @@ import Primitives
     /// Waits for the requests in flight, so that the counts are final.
     func close() async {
         while self.inFlight > 0 { await self.loop.sleep(milliseconds: 10) }
-        while let connection = self.idle.popLast() { connection.close() }
+        self.pool.closeIdleConnections()
     }
 }

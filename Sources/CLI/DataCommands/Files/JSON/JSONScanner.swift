@@ -37,8 +37,7 @@ final class JSONScanner {
     private var piece: [UInt8] = []
     private var offset = 0
     private var bytesBeforePiece = 0
-    private(set) var line = 1
-    private var column = 1
+    private var counter = LineCounter()
     /// Whether an object or array has just been entered, so that no comma is due.
     private var isFirst = false
 
@@ -47,6 +46,8 @@ final class JSONScanner {
         self.stream = InputStream(input)
     }
 
+    var line: Int { self.counter.line }
+    private var column: Int { self.counter.column }
     var bytesRead: Int { self.bytesBeforePiece + self.offset }
 
     // MARK: Structure
@@ -59,8 +60,7 @@ final class JSONScanner {
                 return Unicode.Scalar(byte)
             }
             self.offset += 1
-            (self.line, self.column) =
-                byte == 0x0A ? (self.line + 1, 1) : (self.line, self.column + 1)
+            self.counter.advance(over: byte)
         }
         return nil
     }
@@ -69,7 +69,7 @@ final class JSONScanner {
     func consume(_ mark: Unicode.Scalar) throws(ClusterError) -> Bool {
         guard try self.peek() == mark else { return false }
         self.offset += 1
-        self.column += 1
+        self.counter.column += 1
         self.isFirst = mark == "{" || mark == "["
         return true
     }
@@ -90,7 +90,7 @@ final class JSONScanner {
         if try self.consume(end) { return false }
         defer { self.isFirst = false }
         if self.isFirst { return true }
-        let comma = TextPosition(line: self.line, column: self.column)
+        let comma = self.counter.position
         guard try self.consume(",") else { throw self.unexpected() }
         guard try self.peek() == end else { return true }
         let message = "invalid JSON: a comma follows the last element"
@@ -133,7 +133,7 @@ final class JSONScanner {
             throw self.unexpected()
         }
         var fragment = Fragment(line: self.line, column: self.column)
-        var extent = Extent(isLine: isLine, line: self.line, column: self.column)
+        var extent = Extent(isLine: isLine, counter: self.counter)
         while !extent.isComplete, try self.fill() {
             let end = self.piece.withUnsafeBufferPointer { extent.scan($0, from: self.offset) }
             fragment.bytes += self.piece[self.offset..<end]
@@ -142,7 +142,7 @@ final class JSONScanner {
                 throw self.tooLarge(fragment)
             }
         }
-        (self.line, self.column, fragment.values) = (extent.line, extent.column, extent.values)
+        (self.counter, fragment.values) = (extent.counter, extent.values)
         if fragment.bytes.last == 0x0D { fragment.bytes.removeLast() }
         return fragment
     }
@@ -150,8 +150,7 @@ final class JSONScanner {
     /// Finds the end of a value by matching its brackets and quotes, across pieces.
     private struct Extent {
         let isLine: Bool
-        var line: Int
-        var column: Int
+        var counter: LineCounter
         var values = 0
         var isComplete = false
         var depth = 0
@@ -186,11 +185,7 @@ final class JSONScanner {
                     self.values += 1
                 }
                 self.isComplete = closes && self.depth == 0 && !self.isLine
-                if byte == 0x0A {
-                    (self.line, self.column) = (self.line + 1, 1)
-                } else if byte & 0xC0 != 0x80 {
-                    self.column += 1
-                }
+                self.counter.advance(over: byte)
                 index += 1
             }
             return index

@@ -18,18 +18,9 @@ extension TextEncoding {
 
     /// Converts one string from a code page to UTF-8; returns nil if a byte is undefined there.
     func decoded(_ bytes: [UInt8]) -> [UInt8]? {
-        guard case .codePage(let name, let upperHalf) = self else { return nil }
-        var text: [UInt8] = []
-        for byte in bytes {
-            var scalar = byte < 0x80 ? Unicode.Scalar(byte) : upperHalf[Int(byte) - 0x80]
-            if scalar == "\u{FFFD}" {
-                // MySQL maps the gaps of Windows-1252 to control characters.
-                guard name == "windows-1252" else { return nil }
-                scalar = Unicode.Scalar(byte)
-            }
-            text += scalar.utf8
-        }
-        return text
+        guard case .codePage(let name, _) = self else { return nil }
+        // MySQL maps the gaps of Windows-1252 to control characters.
+        return self.convertToUTF8(bytes, keepsUndefinedBytes: name == "windows-1252")
     }
 }
 
@@ -44,6 +35,6 @@ extension SQLLexer {
 
 extension [UInt8] {
     var isUTF8: Bool {
-        self.allSatisfy { $0 < 0x80 } || String(validating: self, as: UTF8.self) != nil
+        self.allSatisfy { $0 < 0x80 } || TextFile.firstInvalidUTF8(in: self) == nil
     }
 }

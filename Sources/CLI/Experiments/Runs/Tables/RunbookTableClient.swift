@@ -275,12 +275,11 @@ public import TemporaryClusters
         -> JSONValue?
     {
         guard let response, response.status < 500, let json = response.json else { return nil }
-        if response.status == 200 { return json }
-        let error = json.errorName ?? ""
-        if Self.retryableErrors.contains(error) { return nil }
-        if error == "ConditionalCheckFailedException" { return JSONValue.null }
-        let message = json.errorMessage ?? ""
-        throw ClusterError("\(self.region) rejected \(operation): \(error): \(message)", hint: "")
+        guard let error = DynamoDBError(status: response.status, json: json) else { return json }
+        if Self.retryableErrors.contains(error.name) { return nil }
+        if error.name == "ConditionalCheckFailedException" { return JSONValue.null }
+        let cause = "\(error.name): \(error.message)"
+        throw ClusterError("\(self.region) rejected \(operation): \(cause)", hint: "")
     }
 
     private static var stop: ClusterError {

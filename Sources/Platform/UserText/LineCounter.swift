@@ -1,0 +1,18 @@
+/// Tracks the line and column of the next byte of UTF-8 text, as ``TextPosition`` defines them.
+public struct LineCounter: Sendable {
+    public var line: Int
+    public var column = 1
+
+    public init(firstLine: Int = 1) { self.line = firstLine }
+
+    public var position: TextPosition { TextPosition(line: self.line, column: self.column) }
+
+    @inlinable @inline(__always)
+    public mutating func advance(over byte: UInt8) {
+        if byte == 0x0A {
+            (self.line, self.column) = (self.line + 1, 1)
+        } else if !UTF8.isContinuation(byte) {
+            self.column += 1
+        }
+    }
+}
