@@ -20,6 +20,7 @@ struct HeldBatches {
     ///
     /// - Returns: false when it does not fit.
     mutating func hold(_ message: ReplicationBatch, until: Instant) -> Bool {
+        precondition(!self.entries.isEmpty || self.bytes == 0, "only held batches count as bytes")
         guard self.bytes + message.batch.count <= NodeLimits.heldBatchesBytes else { return false }
         self.bytes += message.batch.count
         self.entries.append(Entry(message: message, until: until))

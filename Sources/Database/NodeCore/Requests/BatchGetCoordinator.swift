@@ -101,6 +101,7 @@ struct BatchGetCoordinator {
 
     /// Builds the response; keys that were not read or exceed 16 MB are returned as unprocessed.
     private func makeResponse() -> BatchGetItemResponse {
+        precondition(!self.isOutdated, "a batch with an outdated plan returns no items")
         var results: [BatchGetResult] = []
         var unprocessed: [BatchGetTable] = []
         var consumed: [ConsumedCapacity] = []

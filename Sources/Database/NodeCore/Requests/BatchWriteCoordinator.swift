@@ -178,6 +178,10 @@ struct BatchWriteCoordinator {
     }
 
     private var batchResponse: BatchWriteItemResponse {
+        precondition(
+            self.reachedLeader && self.rejection == nil,
+            "a batch succeeds only if a leader took it and none rejected it"
+        )
         var response = BatchWriteItemResponse()
         for (index, share) in self.request.tables.enumerated() {
             let own = self.parts.filter { $0.table == index }

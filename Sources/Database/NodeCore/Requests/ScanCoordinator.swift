@@ -191,6 +191,11 @@ struct ScanCoordinator {
     var response: OperationOutcome? {
         if let failure = self.failure { return .failure(failure) }
         guard self.progress != .waiting, self.isComplete else { return nil }
+        precondition(self.count <= self.scannedCount, "every matching item was scanned")
+        precondition(
+            self.items.count == (self.plan.countsOnly ? 0 : self.count),
+            "a page returns every item that it counts"
+        )
         let isAtLimit = self.plan.limit.map { self.scannedCount >= $0 } ?? false
         let response = self.plan.response(
             items: self.items,

@@ -28,6 +28,10 @@ struct TableChangeQueue {
     mutating func end(of table: String) -> [CatalogRequest] {
         let requests = self.waiting.removeValue(forKey: table) ?? []
         self.waitingCount -= requests.count
+        precondition(
+            self.waiting.isEmpty ? self.waitingCount == 0 : self.waitingCount >= 0,
+            "the count covers only queued requests"
+        )
         return requests
     }
 

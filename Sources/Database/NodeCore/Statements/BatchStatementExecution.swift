@@ -141,6 +141,7 @@ struct BatchStatementExecution {
     }
 
     mutating func handleResponse(_ response: OperationOutcome, of part: Int) {
+        precondition(self.isDispatched, "a response follows its request")
         guard case .pending(let request) = self.members[part] else { return }
         self.members[part] = .finished(response, request)
     }

@@ -120,6 +120,7 @@ struct SelectExecution {
 
     /// Moves on from a key read that is exhausted.
     private mutating func advanceBranch(lastKey: Item?) {
+        precondition(!self.isWaiting, "a SELECT reads one branch at a time")
         self.start = nil
         self.branch += 1
         let isOver = self.branch >= self.source.plan.branches?.count ?? 0
@@ -134,6 +135,8 @@ struct SelectExecution {
 
     /// Ends the page with a continuation token.
     private mutating func finishPage(at branch: Int, key: Item?, lastKey: Item?) {
+        precondition(self.readCount > 0, "a page makes progress before it returns a token")
+        precondition(!self.isWaiting, "a page ends with no read in flight")
         self.page.next = StatementPosition(
             fingerprint: self.request.fingerprint,
             branch: branch,

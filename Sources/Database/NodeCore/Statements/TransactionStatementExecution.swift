@@ -56,6 +56,7 @@ struct TransactionStatementExecution {
     }
 
     mutating func handleResponse(_ response: OperationOutcome) {
+        precondition(self.operation == nil, "a response follows its request")
         switch response {
         case .success(.transactGetItems(let found), _):
             let items = zip(found.items, self.projections).map { item, projection in

@@ -127,6 +127,8 @@ struct TransactGetCoordinator {
     }
 
     private mutating func restart() {
+        precondition(self.attempt < Self.attemptsMax, "a read stops at its attempt limit")
+        precondition(self.throttles.isEmpty, "a throttled read is not retried")
         self.attempt += 1
         self.isSecondRead = false
         self.conflicts = []
@@ -158,6 +160,7 @@ struct TransactGetCoordinator {
     }
 
     private func successResponse() -> OperationOutcome {
+        precondition(self.conflicts.isEmpty, "a read succeeds only without conflicts")
         let items = self.observations.map { $0?.image.map { Item(trusted: $0) } }
         let bytes = items.reduce(0) { $0 + ($1?.size ?? 0) }
         guard bytes <= NodeLimits.transactionBytes else { return .failure(Self.oversized) }

@@ -212,6 +212,7 @@ struct TransactWriteCoordinator {
 
     /// Whether a part is no longer worth waiting for.
     private mutating func hasTimedOut(_ index: Int, _ now: Instant) -> Bool {
+        precondition(self.phase == .preparing, "a part times out only before the decision")
         let since = self.preparingSince ?? now
         self.preparingSince = since
         guard now < self.deadline else { return true }
@@ -222,6 +223,7 @@ struct TransactWriteCoordinator {
     }
 
     private mutating func tokenWork(_ catalog: Catalog, _ now: Instant) -> [Coordinator.Work] {
+        precondition(self.isTokenElsewhere, "only a token outside the home partition is claimed")
         let deadline = self.begin + NodeLimits.tokenTimeout
         guard self.tokenProgress == .unsent else { return [] }
         if let id = self.tokenPartition, catalog.isReplacedByChildren(id, in: self.parts[0].table) {
@@ -304,6 +306,7 @@ struct TransactWriteCoordinator {
 
     /// Ends a part that has timed out or whose table is gone.
     private mutating func abandonPart(_ index: Int, timedOut: Bool) {
+        precondition(self.parts[index].progress == .unsent, "a part in flight is not abandoned")
         // A deleted table has nothing left to commit or roll back.
         let isGone = self.phase == .committing || self.phase == .cancelling
         self.parts[index].progress = isGone ? .done : .rejected
@@ -419,6 +422,7 @@ struct TransactWriteCoordinator {
     }
 
     private mutating func handleDecisionResult(_ result: WorkResult, of part: Int, _ bug: Bug?) {
+        precondition(part == 0, "only the home partition decides")
         switch result {
         case .transaction(.committed(let timestamps, let decidedAt)):
             self.decidedAt = decidedAt
@@ -494,6 +498,11 @@ struct TransactWriteCoordinator {
     }
 
     private mutating func beginPhase(_ phase: Phase, _ isConcerned: (Int) -> Bool) {
+        precondition(self.response == nil, "no phase follows the response")
+        precondition(
+            phase != .committing || self.phase == .deciding || self.repeated != nil,
+            "a commit follows a recorded decision"
+        )
         self.phase = phase
         for index in self.parts.indices where isConcerned(index) {
             self.parts[index].progress = .unsent
@@ -502,6 +511,10 @@ struct TransactWriteCoordinator {
     }
 
     private mutating func beginCancelling() {
+        precondition(
+            self.phase == .preparing || self.phase == .deciding,
+            "a transaction is cancelled only before it commits"
+        )
         let parts = self.parts
         // A one-phase transaction places no intents.
         let mayHaveIntents = !self.isOnePhase
@@ -512,6 +525,7 @@ struct TransactWriteCoordinator {
 
     /// Retries or finishes after all responding partitions have rolled back their intents.
     private mutating func finishCancelling(canRetry: Bool) {
+        precondition(self.phase == .cancelling, "only a cancelled attempt is retried or rejected")
         switch self.rejection {
         case .running where canRetry:
             // Use a new ID, so that messages still in flight affect only the previous attempt.
@@ -536,6 +550,7 @@ struct TransactWriteCoordinator {
     }
 
     private mutating func finish(_ response: OperationOutcome) {
+        precondition(self.response == nil, "a transaction has one response")
         self.phase = .over
         self.response = response
     }

@@ -136,6 +136,8 @@ public struct TriggerLane: Sendable {
 
     /// Reverts a call that was never made.
     mutating func cancelCall() {
+        precondition(self.call != nil, "only a call in flight is cancelled")
+        precondition(self.batches[0].calls > 0, "a cancelled call was counted")
         self.batches[0].state = .due(at: .zero)
         self.batches[0].calls -= 1
     }
@@ -216,6 +218,7 @@ public struct TriggerLane: Sendable {
     }
 
     private mutating func drop(_ count: Int) {
+        precondition(count > 0, "a batch shrinks by at least one change")
         self.batches[0].changes.removeFirst(count)
         if self.batches[0].changes.isEmpty { self.batches.removeFirst() }
     }
