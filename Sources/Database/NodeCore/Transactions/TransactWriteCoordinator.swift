@@ -511,10 +511,7 @@ struct TransactWriteCoordinator {
     }
 
     private mutating func beginCancelling() {
-        precondition(
-            self.phase == .preparing || self.phase == .deciding,
-            "a transaction is cancelled only before it commits"
-        )
+        precondition(self.phase == .preparing || self.phase == .deciding, "a commit is final")
         let parts = self.parts
         // A one-phase transaction places no intents.
         let mayHaveIntents = !self.isOnePhase
