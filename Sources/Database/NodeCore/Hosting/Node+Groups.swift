@@ -6,7 +6,7 @@ import PartitionStore
 import Placement
 import Primitives
 import Raft
-public import RaftGroups
+import RaftGroups
 
 /// Drives the node's replicas and executes their outputs.
 extension Node {
