@@ -1,7 +1,7 @@
 """Replaces pytest's main loop with one that runs the tests which `atoll explore` names.
 
 The worker posts the collected tests and each result, and each response is its next order.
-AdapterRunner.swift is the other side.
+AdapterTestRunner.swift is the other side.
 """
 
 from __future__ import annotations
